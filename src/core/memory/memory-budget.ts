@@ -1,3 +1,5 @@
+import type { ConnectionId } from "../connection-id.ts";
+
 /** The memory that a tree holds, in bytes. */
 export interface TreeMemory {
   /** What its znodes occupy. It is nearly the same on all members. */
@@ -10,14 +12,30 @@ export interface TreeMemory {
   readonly structureFullness: number;
 }
 
+/** A smaller reply never waits for memory. The advised size of a server allows this much for each connection. */
+export const LARGE_REPLY_BYTES: number = 16 * 1024;
+
+/** The memory for replies that clients have not taken yet, in the process and in the kernel. */
+export interface OutputBudget {
+  /** How much more output is known to fit. */
+  readonly roomBytes: number;
+  /**
+   * Whether a large read has to wait, on top of `turnBytes` of output that has not been sent yet. If so, the host reports
+   * the connection's next `outputTaken` only once there is room.
+   */
+  delays(connection: ConnectionId, bytes: number, turnBytes: number, sinceMs: number): boolean;
+  isDelaying(connection: ConnectionId): boolean;
+}
+
 /** The memory that the host grants to a database. The core queries it, because it knows nothing of the machine. */
 export interface MemoryBudget {
-  /** The limit of the tree's {@link footprintOf}, or Infinity. It may change when other servers share the process. */
+  /** The limit of the tree's {@link footprintOf}, or Infinity. It changes with the process's memory and other servers. */
   treeBytesMax(): number;
   /** The limit of {@link TreeMemory.heapBytes}. */
   readonly heapBytesMax: number;
   /** The limit of each buffer that holds recent writes: the requests in flight, and the committed log. */
   readonly bufferBytesMax: number;
+  readonly output?: OutputBudget;
   /** Announces the tree that now serves clients. */
   serves(tree: { memory(): TreeMemory }): void;
 }

@@ -112,12 +112,7 @@ export class Context {
       provided.watches,
     );
     this.outstandingLimit = new OutstandingLimit(server.limits, stats, turn);
-    this.pressure = new BackPressure(
-      server.limits,
-      outbox,
-      this.outstandingLimit,
-      database.budget.bufferBytesMax,
-    );
+    this.pressure = new BackPressure(server.limits, outbox, this.outstandingLimit, database.budget);
     const { tree } = database;
     const { pressure, watchEvents } = this;
     const inboxes = new Inboxes(outbox, pressure, turn, database.budget.bufferBytesMax);

@@ -29,11 +29,11 @@ export class CommittedLog {
   #start = 0;
   #count = 0;
   #bytes = 0;
-  readonly #bytesMax: number;
+  readonly #budget: { readonly bufferBytesMax: number };
 
-  /** @param bytesMax older txns are dropped above this size, so that large writes do not stay in memory twice */
-  constructor(capacity: number, bytesMax = Number.POSITIVE_INFINITY) {
-    this.#bytesMax = bytesMax;
+  /** @param budget older txns are dropped above its size, so that large writes do not stay in memory twice */
+  constructor(capacity: number, budget = { bufferBytesMax: Number.POSITIVE_INFINITY }) {
+    this.#budget = budget;
     this.#zxids = new Float64Array(Math.max(1, capacity));
     this.#sizes = new Int32Array(this.#zxids.length);
   }
@@ -78,7 +78,7 @@ export class CommittedLog {
     this.#zxids[slot] = zxid;
     this.#payloads[slot] = bytes;
     this.#bytes += this.#sizes[slot] = bytes.length;
-    while (this.#bytes > this.#bytesMax && this.#count > 1) this.#dropOldest();
+    while (this.#bytes > this.#budget.bufferBytesMax && this.#count > 1) this.#dropOldest();
   }
 
   #dropOldest(): void {

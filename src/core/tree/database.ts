@@ -82,7 +82,7 @@ export class Database {
     this.tree = new DataTree(options);
     this.#lostEphemerals = new LostEphemerals(this.tree);
     this.budget = options.budget ?? fixedBudget(Number.POSITIVE_INFINITY);
-    this.committed = new CommittedLog(options.commitLogCount ?? COMMIT_LOG_COUNT, this.budget.bufferBytesMax);
+    this.committed = new CommittedLog(options.commitLogCount ?? COMMIT_LOG_COUNT, this.budget);
     this.#isStandalone = options.isStandalone ?? false;
   }
 

@@ -50,15 +50,18 @@ interface Claim {
 
 /**
  * The owner of a process's memory. It measures the process instead of adding up estimates, so the tree, sessions,
- * watches, buffers and fragmentation all count. In a shortage it first collects garbage, then stops background work, and
+ * watches, buffers and fragmentation all count, and so do the kernel's socket buffers.
+ * In a shortage it first collects garbage, then stops background work, and
  * only then takes memory from clients. It never takes any from the tree or from replication.
  */
 export class MemoryArbiter implements WorkingMemory {
   /** In the order in which they are shed. */
   readonly clients = new Set<ClientMemory>();
   isShort = false;
-  readonly #limit: MemoryUsage;
-  readonly #meter: MemoryMeter;
+  #limit: MemoryUsage;
+  #meter: MemoryMeter;
+  /** They are kept apart from the usage, because a collection does not change them. */
+  #socketBytes = 0;
   readonly #claims = new Set<Claim>();
   /** The growth of work, and of backlogs, since it has last caused a measurement. */
   #unmeasuredBytes = 0;
@@ -74,8 +77,16 @@ export class MemoryArbiter implements WorkingMemory {
     this.#meter = meter;
   }
 
+  /** Follows a change of the process's memory. V8 cannot change the limit of its heap. */
+  resize(bytes: number, meter: MemoryMeter): void {
+    this.#limit = { ...this.#limit, bytes };
+    this.#meter = meter;
+    this.#live = undefined;
+  }
+
   freeBytes(): number {
-    return Math.max(0, Math.floor(this.#limit.bytes * WORK_LEVEL.share - this.#measure(WORK_LEVEL).bytes));
+    const usedBytes = this.#measure(WORK_LEVEL).bytes + this.#socketBytes;
+    return Math.max(0, Math.floor(this.#limit.bytes * WORK_LEVEL.share - usedBytes));
   }
 
   claim(work: BackgroundWork, evicted?: (error: MemoryShortageError) => void): MemoryClaim {
@@ -168,7 +179,7 @@ export class MemoryArbiter implements WorkingMemory {
 
   /** Sheds down to the level of background work, so that the next burst does not find the process at its limit. */
   #shedClients(usage: MemoryUsage, shedsHeap: boolean): void {
-    const isHeapOnly = usage.bytes <= this.#limit.bytes * CRITICAL_LEVEL.share;
+    const isHeapOnly = usage.bytes + this.#socketBytes <= this.#limit.bytes * CRITICAL_LEVEL.share;
     const reason = `the server has nearly used up its ${this.#limitText}`;
     let shortage = this.#shortageOf(usage, WORK_LEVEL);
     for (const clients of this.clients) {
@@ -183,12 +194,13 @@ export class MemoryArbiter implements WorkingMemory {
   /** Measures the process. If `addedBytes` more would exceed the level, garbage is collected first. */
   #measure(level: Level, addedBytes = 0, isRequest = false): MemoryUsage {
     const usage = this.#meter.measure();
+    this.#socketBytes = usage.socketBytes ?? 0;
     const live = this.#live;
     if (live !== undefined && usage.bytes < live.bytes) this.#live = usage;
     if (this.#shortageOf(usage, level, addedBytes) <= 0) return usage;
     const isStale =
       (isRequest || this.#isCritical) && this.#meter.nowMs() - this.#collectedMs > COLLECTION_AGE_MS_MAX;
-    const hasGrown = (part: keyof MemoryUsage) =>
+    const hasGrown = (part: "bytes" | "heapBytes") =>
       usage[part] - live![part] > this.#limit[part] * GARBAGE_SHARE;
     // The growth since the last collection may be garbage, so it must not cost anybody their memory.
     if (live !== undefined && !isStale && !hasGrown("bytes") && !hasGrown("heapBytes")) return live;
@@ -200,7 +212,8 @@ export class MemoryArbiter implements WorkingMemory {
 
   #shortageOf({ bytes, heapBytes }: MemoryUsage, { share, heapShare }: Level, addedBytes = 0): number {
     const limit = this.#limit;
-    return Math.max(bytes + addedBytes - limit.bytes * share, heapBytes - limit.heapBytes * heapShare);
+    const usedBytes = bytes + this.#socketBytes + addedBytes;
+    return Math.max(usedBytes - limit.bytes * share, heapBytes - limit.heapBytes * heapShare);
   }
 
   #floorBytes(isOnHeap: boolean): number {
@@ -215,6 +228,6 @@ export class MemoryArbiter implements WorkingMemory {
   }
 }
 
-function mebibytes(bytes: number, round = Math.ceil): string {
+export function mebibytes(bytes: number, round: (value: number) => number = Math.ceil): string {
   return `${round(bytes / MIB)} MiB`;
 }

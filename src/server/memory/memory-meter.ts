@@ -1,4 +1,5 @@
 import { getHeapSpaceStatistics, getHeapStatistics } from "node:v8";
+import { socketMeter } from "../../base/memory-limits.ts";
 import { residentBytes } from "../../base/resident-bytes.ts";
 import { untouchedBytes } from "../../core/tree/block-pool.ts";
 import { collectGarbage, heapGrowingPercent, setHeapGrowth } from "./garbage-collector.ts";
@@ -16,6 +17,8 @@ export interface MemoryUsage {
   readonly bytes: number;
   /** The part in the old generation of the JavaScript heap. */
   readonly heapBytes: number;
+  /** The kernel's socket buffers, where they count towards the limit. They are not part of `bytes`. */
+  readonly socketBytes?: number;
 }
 
 /** Measures a process, and collects its garbage. */
@@ -30,13 +33,16 @@ export interface MemoryMeter {
 
 /** Returns the meter of this process, which has `limitBytes` of memory. */
 export function processMeter(limitBytes: number): MemoryMeter {
+  const measureSockets = socketMeter();
   return {
     measure() {
+      const socketBytes = measureSockets();
       const resident = (residentBytes() ?? 0) - EXECUTABLE_BYTES - limitBytes * REUSABLE_SHARE;
       // Bun walks its heap for the statistics, which would keep an idle server busy.
-      if (process.versions.bun !== undefined) return { bytes: Math.max(0, resident), heapBytes: 0 };
+      if (process.versions.bun !== undefined)
+        return { bytes: Math.max(0, resident), heapBytes: 0, socketBytes };
       const { totalBytes, heapBytes } = measureAndPaceHeap(limitBytes);
-      return { bytes: Math.max(totalBytes + NATIVE_BYTES, resident), heapBytes };
+      return { bytes: Math.max(totalBytes + NATIVE_BYTES, resident), heapBytes, socketBytes };
     },
     collect() {
       collectGarbage();

@@ -1,12 +1,15 @@
-import { clearTimeout, setTimeout } from "../../base/real-time.ts";
+import { ifReadable } from "../../base/memory-limits.ts";
+import type { Log } from "../../base/ports.ts";
+import { clearTimeout, performance, setTimeout } from "../../base/real-time.ts";
 import { footprintOf, type MemoryBudget, type TreeMemory } from "../../core/memory/memory-budget.ts";
 import { BacklogBudget, defaultBacklogBytes } from "../../transport/client-port/backlog-budget.ts";
 import { SocketBudget } from "../../transport/client-port/socket-budget.ts";
 import { type ClientsContext, CONNECTION_BYTES, watchMemory } from "./client-memory.ts";
 import { oldGenerationBytes } from "./heap-size.ts";
 import { machineMemoryBytes } from "./machine-memory.ts";
-import { type ClientMemory, MemoryArbiter } from "./memory-arbiter.ts";
-import { processMeter } from "./memory-meter.ts";
+import { type ClientMemory, MemoryArbiter, mebibytes } from "./memory-arbiter.ts";
+import { type MemoryMeter, processMeter } from "./memory-meter.ts";
+import { type OutputReading, OutputRoom } from "./output-room.ts";
 
 const MIB = 1024 * 1024;
 const CODE_HEAP_BYTES = 16 * MIB;
@@ -19,12 +22,17 @@ export const IO_THREAD_BYTES: number = 32 * MIB;
 export const TREE_SHARE = 0.75;
 const CHECK_MS_MIN = 50;
 const CHECK_MS_MAX = 1000;
+/** The limits of the cgroup are read again after this time. */
+const LIMIT_AGE_MS_MAX = 900;
+const SHORTAGE_LOG_MS = 60_000;
 /** More than a server can receive, load or allocate. */
 const GROWTH_BYTES_PER_MS = 2 * MIB;
 
 /** The memory of a process, and the servers that run in it. */
 export interface ProcessMemory {
   readonly bytes: number;
+  /** Reads `bytes` again, because a container can be resized. Undefined if that is impossible at the moment. */
+  readonly readBytes?: () => number | undefined;
   /** The limit of the old generation of the JavaScript heap. */
   readonly heapBytes: number;
   readonly servers: Set<{ measure(): TreeMemory | undefined }>;
@@ -42,7 +50,12 @@ export function processMemory(): ProcessMemory {
   const limit = { bytes, heapBytes: oldGenerationBytes(bytes) };
   holder[SERVERS] ??= new Set();
   holder[ARBITER] ??= new MemoryArbiter(limit, processMeter(bytes));
-  return { ...limit, servers: holder[SERVERS], arbiter: holder[ARBITER] };
+  const readBytes = () => ifReadable(machineMemoryBytes);
+  return { ...limit, readBytes, servers: holder[SERVERS], arbiter: holder[ARBITER] };
+}
+
+function bufferBytesOf(memoryBytes: number): number {
+  return Math.floor(memoryBytes / 64);
 }
 
 /** The default of `treeMemoryLimit`. */
@@ -60,13 +73,27 @@ export function checkDelayMs(spareBytes = 0): number {
   return Math.max(CHECK_MS_MIN, Math.min(CHECK_MS_MAX, Math.floor(spareBytes / GROWTH_BYTES_PER_MS)));
 }
 
+const REAL_TIMER = {
+  after(delayMs: number, callback: () => void): () => void {
+    const timeout = setTimeout(callback, delayMs).unref();
+    return () => clearTimeout(timeout);
+  },
+};
+
 /** One server's share of the memory of its process. */
 export class ProcessBudget implements MemoryBudget {
-  readonly bufferBytesMax: number;
+  bufferBytesMax: number;
+  readonly output: OutputRoom = new OutputRoom(() => this.#readOutput(), REAL_TIMER);
   /** The threads of an explicit `ioThreads`. Automatic ones leave the limit of the tree as it is. */
   ioThreads = 0;
   readonly #memory: ProcessMemory;
   readonly #limitBytes: number | null;
+  /** The present memory of the process, and when it was read. */
+  #bytes: number;
+  #readMs = performance.now();
+  #meter: MemoryMeter;
+  #backlogs: { readonly budget: BacklogBudget; readonly isDefault: boolean } | undefined;
+  #log: Log | undefined;
   readonly #clientMemories: ClientMemory[] = [];
   #nextCheck: NodeJS.Timeout | undefined;
   /** It is held weakly, because a tree that is being replaced must be freed before its successor is complete. */
@@ -76,7 +103,9 @@ export class ProcessBudget implements MemoryBudget {
   constructor(limitBytes: number | null, memory: ProcessMemory) {
     this.#limitBytes = limitBytes;
     this.#memory = memory;
-    this.bufferBytesMax = Math.floor(memory.bytes / 64);
+    this.#bytes = memory.bytes;
+    this.#meter = processMeter(memory.bytes);
+    this.bufferBytesMax = bufferBytesOf(memory.bytes);
     memory.servers.add(this);
     this.#checkAfter(CHECK_MS_MIN);
   }
@@ -84,18 +113,58 @@ export class ProcessBudget implements MemoryBudget {
   /** Memory is real even if the server has a virtual clock. */
   #checkAfter(delayMs: number): void {
     const timer = setTimeout(() => {
+      const isResized = this.#followLimit();
       const spareBytes = this.#memory.arbiter.check();
+      this.output.check(isResized);
       if (this.#nextCheck === timer) this.#checkAfter(checkDelayMs(spareBytes));
     }, delayMs).unref();
     this.#nextCheck = timer;
   }
 
+  /** Returns whether the memory of the process has changed. */
+  #followLimit(): boolean {
+    if (performance.now() - this.#readMs < LIMIT_AGE_MS_MAX) return false;
+    this.#readMs = performance.now();
+    const bytes = this.#memory.readBytes?.() ?? this.#bytes;
+    // The memory of a virtual machine can change by a few pages.
+    if (Math.abs(bytes - this.#bytes) < MIB) return false;
+    this.resize(bytes);
+    return true;
+  }
+
+  /** Applies a new limit of the process. The memory guard then rejects the writes that no longer fit. */
+  resize(bytes: number): void {
+    const level = bytes < this.#bytes ? "warn" : "info";
+    const change = `the memory limit has changed from ${mebibytes(this.#bytes)} to ${mebibytes(bytes)}`;
+    this.#bytes = bytes;
+    this.#meter = processMeter(bytes);
+    this.bufferBytesMax = bufferBytesOf(bytes);
+    if (this.#backlogs?.isDefault) this.#backlogs.budget.bytesMax = defaultBacklogBytes(bytes);
+    // The arbiter may be that of an older copy of this package.
+    this.#memory.arbiter.resize?.(bytes, this.#meter);
+    const tree = this.#limitBytes === 0 ? "has no limit" : `may take ${mebibytes(this.treeBytesMax())}`;
+    this.#log?.[level]({}, `${change}, and the tree ${tree}`);
+  }
+
+  #readOutput(): OutputReading {
+    const { bytes: processBytes, socketBytes = 0 } = this.#meter.measure();
+    const { bytes = 0, bytesMax = Number.POSITIVE_INFINITY } = this.#backlogs?.budget ?? {};
+    return {
+      limitBytes: this.#bytes,
+      processBytes,
+      socketBytes,
+      backlogBytes: bytes,
+      backlogBytesMax: bytesMax,
+    };
+  }
+
   /** Creates the budget for the unread replies and incomplete requests of this server's clients. */
   backlogs(bytesMax: number | null): BacklogBudget {
-    const { arbiter, bytes } = this.#memory;
-    const backlogs = new BacklogBudget(bytesMax ?? defaultBacklogBytes(bytes), (growth) =>
+    const { arbiter } = this.#memory;
+    const backlogs = new BacklogBudget(bytesMax ?? defaultBacklogBytes(this.#bytes), (growth) =>
       arbiter.clientsGrew(growth),
     );
+    this.#backlogs = { budget: backlogs, isDefault: bytesMax === null };
     this.#addClients({
       isOnHeap: false,
       bytes: () => backlogs.bytes,
@@ -116,15 +185,29 @@ export class ProcessBudget implements MemoryBudget {
     );
   }
 
-  /** Includes the watches of the server, once it has been assembled. */
+  /** Includes the watches and the output of the server, once it has been assembled. */
   servesClients(context: ClientsContext): void {
+    const { gateway, log } = context;
+    this.#log = log;
     this.#addClients(watchMemory(context));
+    gateway.outputRoom = this.output;
+    let loggedMs = Number.NEGATIVE_INFINITY;
+    this.output.onShortage = () => {
+      if (performance.now() - loggedMs < SHORTAGE_LOG_MS) return;
+      loggedMs = performance.now();
+      const limits = `${mebibytes(this.#bytes)} of memory and maxClientBacklogBytes`;
+      log.warn({}, `large reads wait until clients have taken earlier replies, to stay within ${limits}`);
+    };
   }
 
   treeBytesMax(): number {
-    if (this.#limitBytes !== null) return this.#limitBytes || Number.POSITIVE_INFINITY;
+    if (this.#limitBytes === 0) return Number.POSITIVE_INFINITY;
     // Clients are not deducted: the lowest limit binds the ensemble, so one server's clients could stop all writes.
-    return Math.max(1, defaultTreeBytes(this.#memory.bytes, this.ioThreads) - this.#sumOfOthers(footprintOf));
+    const defaultBytes = defaultTreeBytes(this.#bytes, this.ioThreads);
+    if (this.#limitBytes === null) return Math.max(1, defaultBytes - this.#sumOfOthers(footprintOf));
+    // The operator has chosen this limit for the memory at the start, so it gives up what has been taken away since.
+    const lostBytes = Math.max(0, this.#memory.bytes - this.#bytes);
+    return Math.min(this.#limitBytes, Math.max(defaultBytes, this.#limitBytes - lostBytes));
   }
 
   get heapBytesMax(): number {

@@ -9,6 +9,7 @@ import type { LimitOptions } from "../../../src/core/pipeline/server-options.ts"
 import type { ConnectionOutput, Input, LogEntry, Ready } from "../../../src/core/ready.ts";
 import { Database } from "../../../src/core/tree/database.ts";
 import { Gateway } from "../../../src/server/clients/gateway.ts";
+import { OutputRoom } from "../../../src/server/memory/output-room.ts";
 import { type Machine, Replica } from "../../../src/server/replica.ts";
 import { serverOptions } from "../core/server-options.ts";
 
@@ -27,6 +28,15 @@ export class FlowServer implements Machine {
   reportedMs = 0;
   confirmationMs = 0;
   isDiskStalled = false;
+  /** What the server measures. `output.check(true)` applies a change at once. */
+  readonly memory = {
+    limitBytes: 2 ** 30,
+    processBytes: 0,
+    socketBytes: 0,
+    backlogBytes: 0,
+    backlogBytesMax: 2 ** 30,
+  };
+  readonly output: OutputRoom;
   readonly #clock: Clock;
   readonly #outbox = new Outbox();
   readonly #options: MachineOptions;
@@ -39,7 +49,8 @@ export class FlowServer implements Machine {
       throw error;
     };
     const server = serverOptions({ tickTimeMs: TICK_MS, limits });
-    const budget = { ...fixedBudget(Number.POSITIVE_INFINITY), bufferBytesMax: 4 * INBOX_BYTES };
+    const output = (this.output = new OutputRoom(() => this.memory, clock));
+    const budget = { ...fixedBudget(Number.POSITIVE_INFINITY), bufferBytesMax: 4 * INBOX_BYTES, output };
     this.#clock = clock;
     this.timer = { after: clock.after.bind(clock), soon: (callback) => clock.after(this.turnMs, callback) };
     this.#options = {
@@ -69,6 +80,7 @@ export class FlowServer implements Machine {
       respondToCommand: async (_word, _argument, client) => void client.send(Buffer.from("Mode: standalone")),
       dropped() {},
     }));
+    gateway.outputRoom = output;
     this.#replica = new Replica({
       machine: this,
       clock,

@@ -22,6 +22,9 @@ const WRITTEN_BYTES_PER_MICRO = 512;
 const PATH_BYTES_PER_MICRO = 48;
 /** Replies that are encoded znode by znode. */
 const ENCODED_BYTES_PER_MICRO = 256;
+/** A typical name in a list, and the guess for a read of many znodes. */
+const CHILD_BYTES = 32;
+const UNKNOWN_REPLY_BYTES = 64 * 1024;
 
 /** The cost of a read that visited this many znodes besides its own. */
 export function readCost({ operation, frame }: Request, replyBytes: number, visits: number): number {
@@ -75,6 +78,25 @@ export function expectedCost(request: Request, tree: DataTree): number {
       return Number.POSITIVE_INFINITY;
     default:
       return readCost(request, 0, 0);
+  }
+}
+
+/** Estimates the size of a reply before its read runs. */
+export function expectedReplyBytes(request: Request, tree: DataTree): number {
+  switch (request.operation.type) {
+    case OpCode.getData:
+      return sizeOf(request, tree, "dataLength");
+    case OpCode.getChildren:
+    case OpCode.getChildren2:
+    case OpCode.getChildrenPaginated:
+    case OpCode.filteredList:
+      return sizeOf(request, tree, "numChildren") * CHILD_BYTES;
+    case OpCode.multiRead:
+    case OpCode.listWithData:
+    case OpCode.listRecursive:
+      return UNKNOWN_REPLY_BYTES;
+    default:
+      return 0;
   }
 }
 

@@ -1,6 +1,9 @@
 import { OUTPUT_BYTES_MAX } from "../../../protocol/flow-control.ts";
+import { LARGE_REPLY_BYTES, type MemoryBudget } from "../../memory/memory-budget.ts";
 import { OWNER_THIS_SERVER } from "../../session/session-tracker.ts";
+import type { DataTree } from "../../tree/data-tree.ts";
 import type { Connection, Request } from "../connections/connection.ts";
+import { expectedReplyBytes } from "../fairness/request-cost.ts";
 import { OUTPUT_BYTES_LARGE, type Outbox, type WaitRank } from "../replies/outbox.ts";
 import type { LimitOptions } from "../server-options.ts";
 import type { OutstandingLimit } from "./outstanding-limit.ts";
@@ -45,18 +48,16 @@ export class BackPressure {
   /** The number of requests waiting in the `Throttle` stage. */
   #throttled = 0;
   #foreign = 0;
-  readonly #bytesMax: number;
-  readonly #forcedBytesMax: number;
+  readonly #budget: Pick<MemoryBudget, "bufferBytesMax" | "output">;
 
-  /** @param bufferBytesMax lowers {@link REQUEST_BYTES_MAX} on a machine with little memory */
+  /** @param budget lowers {@link REQUEST_BYTES_MAX} on a machine with little memory */
   constructor(
     limits: LimitOptions,
     outbox: Outbox,
     outstandingLimit: Pick<OutstandingLimit, "requests">,
-    bufferBytesMax = REQUEST_BYTES_MAX,
+    budget: Pick<MemoryBudget, "bufferBytesMax" | "output"> = { bufferBytesMax: REQUEST_BYTES_MAX },
   ) {
-    this.#bytesMax = Math.min(bufferBytesMax, REQUEST_BYTES_MAX);
-    this.#forcedBytesMax = Math.min(FORCED_TURN_BUFFERS * bufferBytesMax, FORCED_TURN_BYTES_MAX);
+    this.#budget = budget;
     this.#limits = limits;
     this.#outbox = outbox;
     this.#outstandingLimit = outstandingLimit;
@@ -132,11 +133,27 @@ export class BackPressure {
   }
 
   /** Whether a read may run now. If not, the host will report `outputTaken` for the connection. */
-  admitsRead(connection: Connection): boolean {
+  admitsRead(request: Request, connection: Connection, tree: DataTree): boolean {
     if (connection.flow.awaitsHost) return false;
-    if (this.#outbox.largeBytes < TURN_OUTPUT_BYTES_FULL || connection.phase !== "open") return true;
+    if (connection.phase !== "open") return true;
+    if (this.#outbox.largeBytes < TURN_OUTPUT_BYTES_FULL && !this.#lacksMemory(request, connection, tree))
+      return true;
     this.awaitOutput(connection);
     return false;
+  }
+
+  #lacksMemory(request: Request, { id, flow }: Connection, tree: DataTree): boolean {
+    const { output } = this.#budget;
+    const turnBytes = this.#outbox.largeBytes;
+    // The replies to a closed socket are dropped, and the writes behind them must still run.
+    if (output === undefined || turnBytes < output.roomBytes || flow.service === "ended") return false;
+    const bytes = expectedReplyBytes(request, tree);
+    return bytes >= LARGE_REPLY_BYTES && output.delays(id, bytes, turnBytes, request.receivedAtMs);
+  }
+
+  /** Whether the connection's next read waits until other clients have taken their replies. */
+  awaitsMemory({ id }: Connection): boolean {
+    return this.#budget.output?.isDelaying(id) === true;
   }
 
   /** Returns the reason to close a connection after a read that had to run before a write, if there is one. */
@@ -146,8 +163,9 @@ export class BackPressure {
     const cause = `the reads before a write have ${bytes} bytes of replies`;
     if (bytes > OUTPUT_BYTES_MAX) return `${cause} (limit ${OUTPUT_BYTES_MAX} bytes)`;
     const sum = this.#outbox.largeBytes;
-    if (sum <= this.#forcedBytesMax) return undefined;
-    return `${cause}, and all clients together have ${sum} (limit ${this.#forcedBytesMax} bytes)`;
+    const sumMax = Math.min(FORCED_TURN_BUFFERS * this.#budget.bufferBytesMax, FORCED_TURN_BYTES_MAX);
+    if (sum <= sumMax) return undefined;
+    return `${cause}, and all clients together have ${sum} (limit ${sumMax} bytes)`;
   }
 
   /** Delays the connection's requests until the host reports `outputTaken`, at the earliest after this turn. */
@@ -191,7 +209,7 @@ export class BackPressure {
 
   /** Whether the requests in flight exceed {@link REQUEST_BYTES_MAX}. */
   get isOutOfMemory(): boolean {
-    return this.#all.bytes - this.#untaken.bytes > this.#bytesMax;
+    return this.#all.bytes - this.#untaken.bytes > Math.min(this.#budget.bufferBytesMax, REQUEST_BYTES_MAX);
   }
 
   /** Whether the connection may add a request. It always may if it has none, because only its own would resume it. */

@@ -13,6 +13,8 @@ export class ClientActivity {
   readonly unchecked: UncheckedOutput = new UncheckedOutput();
   /** See `SilentClient` for these two. */
   hasNewReply = false;
+  /** When a request other than a ping has last had its reply. */
+  repliedMs = 0;
   eventBytes = 0;
   readonly pingHabit: PingHabit = new PingHabit();
 
@@ -20,6 +22,7 @@ export class ClientActivity {
   replied(nowMs: number, timeoutMs: number): void {
     this.pingHabit.replied(nowMs, timeoutMs);
     this.hasNewReply = true;
+    this.repliedMs = nowMs;
     this.eventBytes = 0;
   }
 }

@@ -53,7 +53,7 @@ export class Liveness {
     if (xid !== PROXY_PING_XID) this.heard(connection, "ping");
     else {
       connection.activity.lastFrame = "proxyPing";
-      this.#keepAlive(connection);
+      if (!this.#hasGivenUp(connection)) this.#keepAlive(connection);
     }
   }
 
@@ -132,7 +132,11 @@ export class Liveness {
     const client = silentClientOf(connection);
     const silentMs = Math.round(turn.elapsedMs - activity.aliveMs);
     activity.unchecked.checked(pendingBytes);
-    if (!expectsPings(client, pendingBytes) && isTakingReplies(client, status)) {
+    if (
+      !expectsPings(client, pendingBytes) &&
+      isTakingReplies(client, status) &&
+      !this.#hasGivenUp(connection)
+    ) {
       connections.touch(connection);
       this.#keepAlive(connection);
     } else if (
@@ -146,6 +150,13 @@ export class Liveness {
       if (activity.deadlockedMs < activity.aliveMs) activity.deadlockedMs = turn.elapsedMs;
       outbox.event({ kind: "outputExtended", connection: id });
     }
+  }
+
+  /** A wait for memory can be long. A client that has neither pinged nor left by its own deadline must be frozen. */
+  #hasGivenUp(connection: Connection): boolean {
+    const { pressure, turn } = this.#context;
+    const quietMs = turn.elapsedMs - Math.max(connection.activity.heardMs, connection.activity.repliedMs);
+    return quietMs > connection.silenceLimitMs * CLIENT_SILENCE_MAX && pressure.awaitsMemory(connection);
   }
 }
 

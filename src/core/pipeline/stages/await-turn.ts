@@ -109,7 +109,8 @@ export class AwaitTurn implements Stage {
 
   #admitsRead(request: Request, connection: Connection): boolean {
     const { fairShare, pressure } = this.#context;
-    if (!pressure.admitsRead(connection) || !fairShare.admitsRead(request, connection)) return false;
+    if (!pressure.admitsRead(request, connection, this.#context.database.tree)) return false;
+    if (!fairShare.admitsRead(request, connection)) return false;
     if (!fairShare.isSliced(request) || (this.slicedReads?.advance(request, connection) ?? true)) return true;
     fairShare.wait(connection);
     return false;

@@ -50,7 +50,7 @@ export class Enqueue implements Stage {
       if (fairShare.isOverdue(connection)) return true;
       if (!endsWithMoveRecord(connection)) return false;
     }
-    if (!pressure.admitsRead(connection)) return false;
+    if (!pressure.admitsRead(request, connection, this.#context.database.tree)) return false;
     if (!fairShare.isSliced(request) || connection.phase !== "open")
       return fairShare.admitsRead(request, connection);
     // Slices run from the queue, starting with the next turn.

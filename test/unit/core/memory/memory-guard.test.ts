@@ -224,7 +224,7 @@ it("the free slots of a member limit the leader's tree by no more than their siz
 });
 
 it("the committed log evicts old txns above its size limit, and keeps the newest", () => {
-  const log = new CommittedLog(10, 2500);
+  const log = new CommittedLog(10, { bufferBytesMax: 2500 });
   for (let zxid = 1; zxid <= 25; zxid++) log.appendOwned(zxid as Zxid, KIB, (zxid - 1) as Zxid);
   expect([log.zxidBefore, ...[...log].map(({ zxid }) => zxid)]).toEqual([23, 24, 25]);
   log.appendOwned(26 as Zxid, new Uint8Array(5000), 25 as Zxid);

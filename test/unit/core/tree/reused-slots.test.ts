@@ -6,7 +6,7 @@ import type { Zxid } from "../../../../src/protocol/zxid.ts";
 
 test("the committed log has the newest txns that fit, and knows the zxid before them", () => {
   const rng = createPrng(1);
-  const log = new CommittedLog(5, 20_000);
+  const log = new CommittedLog(5, { bufferBytesMax: 20_000 });
   const model: { zxid: number; text: string }[] = [];
   let before = 7;
   for (let zxid = 10; zxid < 400; zxid += 3) {

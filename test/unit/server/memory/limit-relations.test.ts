@@ -75,7 +75,7 @@ describe.each(range(8, 19).map((power) => 2 ** power))("with %i MiB of memory", 
 
     test("a learner can get the whole log in memory, and a new write", () => {
       const budget = newBudget();
-      const log = new CommittedLog(500, budget.bufferBytesMax);
+      const log = new CommittedLog(500, budget);
       for (const at of range(1, 500)) log.appendOwned(zx(at), value, zx(at - 1));
       const { failures, outbox } = stalledLink(budget);
       outbox.stream({ kind: "txns", link: 1, txns: [...log] });

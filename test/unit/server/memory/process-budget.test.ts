@@ -1,4 +1,5 @@
 import { expect, it, onTestFinished, vi } from "vitest";
+import { performance } from "../../../../src/base/real-time.ts";
 import { heapGrowingPercent } from "../../../../src/server/memory/garbage-collector.ts";
 import { oldGenerationOf } from "../../../../src/server/memory/heap-size.ts";
 import { hardLimitBytes } from "../../../../src/server/memory/machine-memory.ts";
@@ -11,7 +12,9 @@ import {
 } from "../../../../src/server/memory/process-budget.ts";
 import { SILENT_LOG } from "../../../../src/server/start-server.ts";
 import { newMachine } from "../../../support/core/pipeline-parts.ts";
-import { serverParts } from "../../../support/servers/server-parts.ts";
+import { replace } from "../../../support/replace.ts";
+import { newProcessMemory, serverParts } from "../../../support/servers/server-parts.ts";
+import { until } from "../../../support/until.ts";
 
 const MIB = 1024 * 1024;
 
@@ -146,3 +149,57 @@ it.each([
     expect(heapGrowingPercent(heap * MIB, buffers * MIB, limit * MIB)).toBe(percent);
   },
 );
+
+it.each([
+  [null, 256, 32],
+  [null, 1024, 608],
+  [400 * MIB, 256, 144],
+  [400 * MIB, 1024, 400],
+  [20 * MIB, 256, 20],
+  [0, 256, Infinity],
+])("with a treeMemoryLimit of %s, a resize from 512 to %i MiB leaves the tree %d", (limit, mib, treeMib) => {
+  const log = { ...SILENT_LOG, info: vi.fn(), warn: vi.fn() };
+  const memory = { ...newProcessMemory(), bytes: 512 * MIB };
+  const budget = new ProcessBudget(limit, memory);
+  onTestFinished(() => budget.release());
+  const backlogs = budget.backlogs(null);
+  budget.servesClients({ ...serverParts(), log });
+  budget.resize(mib * MIB);
+  expect(
+    [budget.treeBytesMax(), budget.bufferBytesMax, backlogs.bytesMax].map((bytes) => bytes / MIB),
+  ).toEqual([treeMib, mib / 64, mib / 4]);
+  expect(memory.arbiter.freeBytes()).toBeLessThan(mib * MIB * 0.85);
+  expect(log[mib < 512 ? "warn" : "info"].mock.calls[0]![1]).toContain(`changed from 512 MiB to ${mib} MiB`);
+});
+
+it("reads the limit again, and keeps it while it is unreadable", async () => {
+  const readBytes = vi
+    .fn()
+    .mockReturnValueOnce(undefined)
+    .mockReturnValue(256 * MIB);
+  let nowMs = 0;
+  replace(performance, "now", () => (nowMs += 1000));
+  const budget = new ProcessBudget(null, { ...newProcessMemory(), bytes: 300 * MIB, readBytes });
+  onTestFinished(() => budget.release());
+  const resize = vi.spyOn(budget, "resize");
+  await until("the budget is resized", async () => resize.mock.calls.length > 0, 20_000);
+  expect(resize.mock.calls).toEqual([[256 * MIB]]);
+});
+
+it("counts the kernel's socket buffers, but collects no garbage for their growth", () => {
+  let socketBytes = 0;
+  const measure = () => ({ bytes: 500 * MIB, heapBytes: 0, socketBytes });
+  const meter = { measure, collect: vi.fn(), collectYoung() {}, nowMs: () => 0 };
+  const arbiter = new MemoryArbiter({ bytes: 1000 * MIB, heapBytes: 1000 * MIB }, meter);
+  const free = [100, 360, 400].map((mib) => {
+    socketBytes = mib * MIB;
+    arbiter.check();
+    return [arbiter.freeBytes() / MIB, arbiter.isShort];
+  });
+  expect(free).toEqual([
+    [250, false],
+    [0, true],
+    [0, true],
+  ]);
+  expect(meter.collect).toHaveBeenCalledOnce();
+});

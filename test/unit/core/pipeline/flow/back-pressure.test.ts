@@ -15,7 +15,12 @@ test.each([-1, 0, 500])(
       limits: { largeRequestThresholdBytes: threshold, largeRequestsMaxBytes: 100_000 },
     });
     const context = newContext({ server });
-    const pressure = new BackPressure(server.limits, context.outbox, { requests: 1000 }, 1500);
+    const pressure = new BackPressure(
+      server.limits,
+      context.outbox,
+      { requests: 1000 },
+      { bufferBytesMax: 1500 },
+    );
     const connections = [openConnection(context), openConnection(context)];
     const pending: Request[] = [];
     const sum = (sizes: number[]) => sizes.reduce((a, b) => a + b, 0);

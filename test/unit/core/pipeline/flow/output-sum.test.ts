@@ -69,7 +69,12 @@ it("rejects large reads before a write once a turn's replies exceed 512 MiB, unt
 
 it("lowers that limit to a quarter of a small machine's memory", () => {
   const outbox = new Outbox();
-  const pressure = new BackPressure(serverOptions().limits, outbox, { requests: 1000 }, (256 * MIB) / 64);
+  const pressure = new BackPressure(
+    serverOptions().limits,
+    outbox,
+    { requests: 1000 },
+    { bufferBytesMax: (256 * MIB) / 64 },
+  );
   const rejections = [63, 1, 1].map((mib) => {
     const connection = newConnection(1, { output: override(new JuteWriter(), { length: mib * MIB }) });
     outbox.isFull(connection);

@@ -1,0 +1,148 @@
+import type { Timer } from "../../base/ports.ts";
+import type { ConnectionId } from "../../core/connection-id.ts";
+import { LARGE_REPLY_BYTES, type OutputBudget } from "../../core/memory/memory-budget.ts";
+import { CRITICAL_LEVEL } from "./memory-arbiter.ts";
+
+/** Large reads wait above this share of the memory, so that a fan-out does not stop background work. */
+const MEMORY_SHARE = 0.8;
+/** Output may always take this share of the memory, or a full tree would stop all large reads. */
+const MEMORY_WINDOW_SHARE = 1 / 32;
+/** The same two shares of `maxClientBacklogBytes`. */
+const BACKLOG_SHARE = 1 / 2;
+const BACKLOG_WINDOW_SHARE = 1 / 8;
+/** The time between two measurements while reads wait. */
+const POLL_MS = 5;
+/** If no read has had room for this long, the pending output belongs to clients that do not read. */
+export const STALL_MS = 1000;
+
+/** One measurement of a server. */
+export interface OutputReading {
+  readonly limitBytes: number;
+  /** The process, with its backlogs. */
+  readonly processBytes: number;
+  readonly socketBytes: number;
+  readonly backlogBytes: number;
+  readonly backlogBytesMax: number;
+}
+
+interface Waiter {
+  readonly bytes: number;
+  readonly sinceMs: number;
+  /** Set once the host withholds the connection's `outputTaken`. */
+  resume?: () => void;
+}
+
+/**
+ * Tells back pressure how much more output fits into the memory, and resumes the reads that have had to wait, oldest
+ * first (docs/internals/flow-control.md).
+ */
+export class OutputRoom implements OutputBudget {
+  roomBytes: number = Number.POSITIVE_INFINITY;
+  /** Called when reads begin to wait. */
+  onShortage: () => void = () => {};
+  readonly #read: () => OutputReading;
+  readonly #timer: Pick<Timer, "after">;
+  readonly #waiters = new Map<ConnectionId, Waiter>();
+  /** What is left of the output that was pending at the last stall: all of it, and the part in backlogs. */
+  #stuck = { bytes: 0, backlogBytes: 0 };
+  #stalledMs = 0;
+  #isPolling = false;
+  #hasSent = true;
+
+  constructor(read: () => OutputReading, timer: Pick<Timer, "after">) {
+    this.#read = read;
+    this.#timer = timer;
+  }
+
+  /** Notes output that the host has sent. */
+  sent(bytes: number): void {
+    if (bytes < LARGE_REPLY_BYTES) return;
+    this.roomBytes -= bytes;
+    this.#hasSent = true;
+  }
+
+  /** Corrects the room for whatever else has grown or shrunk. It has to be called regularly. */
+  check(isChanged = false): void {
+    if (this.#waiters.size === 0 && (isChanged || this.#hasSent || this.roomBytes <= 0)) this.#measure();
+    this.#hasSent = false;
+  }
+
+  delays(connection: ConnectionId, bytes: number, turnBytes: number, sinceMs: number): boolean {
+    if (this.#waiters.size === 0) {
+      this.#measure();
+      if (turnBytes < this.roomBytes) return false;
+      this.onShortage();
+    }
+    this.#waiters.set(connection, { bytes, sinceMs });
+    this.#pollSoon();
+    return true;
+  }
+
+  isDelaying(connection: ConnectionId): boolean {
+    return this.#waiters.has(connection);
+  }
+
+  /** Calls back when the wait of a connection that {@link isDelaying} ends. */
+  whenResumed(connection: ConnectionId, resume: () => void): void {
+    this.#waiters.get(connection)!.resume = resume;
+  }
+
+  /** Ends a connection's wait. Its read asks for room again. */
+  resume(connection: ConnectionId): void {
+    const waiter = this.#waiters.get(connection);
+    this.forget(connection);
+    waiter?.resume?.();
+  }
+
+  forget(connection: ConnectionId): void {
+    this.#waiters.delete(connection);
+  }
+
+  #pollSoon(): void {
+    if (this.#isPolling || this.#waiters.size === 0) return;
+    this.#isPolling = true;
+    this.#timer.after(POLL_MS, () => {
+      this.#isPolling = false;
+      this.#poll();
+      this.#pollSoon();
+    });
+  }
+
+  #poll(): void {
+    this.#stalledMs += POLL_MS;
+    this.#measure(this.#stalledMs >= STALL_MS);
+    let leftBytes = this.roomBytes;
+    if (leftBytes > 0 || this.#waiters.size === 0) this.#stalledMs = 0;
+    if (leftBytes <= 0) return;
+    for (const [connection, { bytes }] of [...this.#waiters].sort(([, a], [, b]) => a.sinceMs - b.sinceMs)) {
+      this.resume(connection);
+      leftBytes -= bytes;
+      if (leftBytes <= 0) return;
+    }
+  }
+
+  /**
+   * Stuck output must not delay healthy clients for long, so they get their window on top of it. That continues up to the
+   * levels at which the oldest backlogs are closed.
+   */
+  #measure(isStalled = false): void {
+    const { limitBytes, processBytes, socketBytes, backlogBytes, backlogBytesMax } = this.#read();
+    const heldBytes = socketBytes + backlogBytes;
+    const stuck = (this.#stuck = {
+      bytes: isStalled ? heldBytes : Math.min(this.#stuck.bytes, heldBytes),
+      backlogBytes: isStalled ? backlogBytes : Math.min(this.#stuck.backlogBytes, backlogBytes),
+    });
+    const below = (share: number): number => limitBytes * share - processBytes - socketBytes;
+    const windowBytes = limitBytes * MEMORY_WINDOW_SHARE - heldBytes;
+    const inMemory = Math.max(
+      below(MEMORY_SHARE),
+      windowBytes,
+      Math.min(windowBytes + stuck.bytes, below(CRITICAL_LEVEL.share)),
+    );
+    const inBacklogs = Math.max(
+      backlogBytesMax * BACKLOG_SHARE,
+      backlogBytesMax * BACKLOG_WINDOW_SHARE + stuck.backlogBytes,
+    );
+    this.roomBytes = Math.min(inMemory, inBacklogs - backlogBytes);
+  }
+}

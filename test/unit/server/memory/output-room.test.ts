@@ -1,0 +1,82 @@
+import { expect, test } from "vitest";
+import { VirtualClock } from "../../../../sim/virtual/virtual-clock.ts";
+import { OutputRoom, STALL_MS } from "../../../../src/server/memory/output-room.ts";
+
+const MIB = 2 ** 20;
+
+/** A server in 320 MiB. Its sizes are in MiB. */
+function server(process: number, socket = 0, backlog = 0) {
+  const state = { process, socket, backlog };
+  const clock = new VirtualClock();
+  const room = new OutputRoom(
+    () => ({
+      limitBytes: 320 * MIB,
+      processBytes: (state.process + state.backlog) * MIB,
+      socketBytes: state.socket * MIB,
+      backlogBytes: state.backlog * MIB,
+      backlogBytesMax: 80 * MIB,
+    }),
+    clock,
+  );
+  const served: number[] = [];
+  /** A client that asks for 1 MiB, and leaves it in the kernel. */
+  const read = (id: number, sinceMs = id): void => {
+    if (room.roomBytes <= 0 && room.delays(id, MIB, 0, sinceMs)) {
+      room.whenResumed(id, () => read(id, sinceMs));
+      return;
+    }
+    served.push(id);
+    state.socket++;
+    room.sent(MIB);
+  };
+  room.check();
+  return { state, clock, room, served, read };
+}
+
+test.each([
+  ["half of the backlogs' limit", 60, 0, 0, 40],
+  ["80 % of the memory", 100, 150, 0, 6],
+  ["its window, if the tree has taken the rest", 300, 4, 0, 6],
+  ["nothing more at that half", 60, 0, 40, 0],
+])("output may take %s", (_, process, socket, backlog, mib) => {
+  expect(server(process, socket, backlog).room.roomBytes / MIB).toBe(mib);
+});
+
+test("nothing waits while the clients take their replies in time", () => {
+  const { state, served, read } = server(60);
+  for (let id = 0; id < 1000; id++, state.socket = 0) read(id);
+  expect(served).toHaveLength(1000);
+});
+
+test("a fan-out over a slow link stays at 80 %, and the oldest read runs first", async () => {
+  const { state, clock, served, read } = server(100);
+  for (let id = 0; id < 500; id++) read(id, id === 499 ? 0 : id);
+  for (; served.length < 500; await clock.advance(300)) {
+    expect(state.socket).toBeLessThanOrEqual(156);
+    state.socket -= 3;
+  }
+  expect(served.slice(155, 158)).toEqual([155, 499, 156]);
+});
+
+test("clients that do not read delay a healthy one only once", async () => {
+  const { state, clock, served, read } = server(100, 160);
+  read(1);
+  await clock.advance(STALL_MS - 10);
+  expect(served).toEqual([]);
+  await clock.advance(20);
+  for (let id = 2; id <= 100; id++) {
+    state.socket = 160;
+    read(id);
+  }
+  expect(served).toHaveLength(100);
+});
+
+test("they cannot take the server beyond its critical level", async () => {
+  const { state, clock, read, room } = server(100);
+  for (let id = 0; id < 500; id++) read(id);
+  await clock.advance(20 * STALL_MS);
+  expect(100 + state.socket).toBe(Math.ceil(320 * 0.92));
+  for (let id = 0; id < 500; id++) room.forget(id);
+  await clock.advance(STALL_MS);
+  expect(room.isDelaying(499)).toBe(false);
+});
