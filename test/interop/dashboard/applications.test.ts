@@ -180,4 +180,10 @@ test("a threshold that is set in the dialog outlasts a reload, and its warnings 
   await tab.page.reload();
   await tab.go("overview", "/stopped/9");
   expect(await tab.card("Applications").getByText("No run has started").count()).toBe(10);
+  await tab.go("applications/stopped", "but warnings in 10");
+  await tab.press("Thresholds");
+  await field.fill("/stopped/misspelt=26h");
+  await tab.answer("Save");
+  await tab.see("The threshold for /stopped/misspelt matches no scheduled job");
+  await tab.see("Found 10 applications, but none for 1 threshold");
 });
