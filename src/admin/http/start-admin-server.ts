@@ -1,5 +1,5 @@
 import { randomUUID } from "node:crypto";
-import { networkInterfaces } from "node:os";
+import { hasIpv6 } from "../../base/own-addresses.ts";
 import { ADMIN_INSTANCE_PATH } from "../../protocol/admin-location.ts";
 import { type AdminAppOptions, createAdminApp } from "./admin-app.ts";
 
@@ -59,9 +59,8 @@ export async function startAdminServer(options: AdminServerOptions): Promise<Adm
 }
 
 /** As in Java, `0.0.0.0` means every address of this machine, including IPv6 if the system has it. */
-export function addressToBind(address: string, interfaces = networkInterfaces()): string {
-  const hasIpv6 = Object.values(interfaces).some((all) => all?.some(({ family }) => family === "IPv6"));
-  return address === "0.0.0.0" && hasIpv6 ? "::" : address;
+export function addressToBind(address: string, isDualStack = hasIpv6()): string {
+  return address === "0.0.0.0" && isDualStack ? "::" : address;
 }
 
 function startProblem({ address, port, commandUrl }: AdminServerOptions, error: unknown): string {

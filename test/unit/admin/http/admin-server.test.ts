@@ -295,12 +295,9 @@ describe("long responses", () => {
 
 describe("starting and stopping", () => {
   it("treats 0.0.0.0 as all addresses, including IPv6 where available", () => {
-    const address = (family: "IPv4" | "IPv6") =>
-      ({ address: "", netmask: "", mac: "", internal: true, cidr: null, scopeid: 0, family }) as const;
-    const both = { lo: [address("IPv4"), address("IPv6")] };
-    expect(addressToBind("0.0.0.0", both)).toBe("::");
-    expect(addressToBind("0.0.0.0", { lo: [address("IPv4")] })).toBe("0.0.0.0");
-    expect(addressToBind("127.0.0.1", both)).toBe("127.0.0.1");
+    expect(addressToBind("0.0.0.0", true)).toBe("::");
+    expect(addressToBind("0.0.0.0", false)).toBe("0.0.0.0");
+    expect(addressToBind("127.0.0.1", true)).toBe("127.0.0.1");
   });
 
   it("logs the address that it listens on", async () => {
