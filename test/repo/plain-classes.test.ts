@@ -55,7 +55,9 @@ describe("the build's plain classes", () => {
     const revealed = readdirSync(join(ROOT, "src"), { recursive: true, encoding: "utf8" })
       .map((name) => join(ROOT, "src", name))
       .filter((file) => isOnRequestPath(file))
-      .flatMap((file) => [...readFileSync(file, "utf8").matchAll(/^export class (\w+)(?:(?!^}).)*?#\w/gms)])
+      .flatMap((file) => [
+        ...readFileSync(file, "utf8").matchAll(/^export class (\w+)[^\n]*(?<!\})\n(?:(?!^}).)*?#\w/gms),
+      ])
       .map(([, name]) => name)
       .filter((name) => new RegExp(`class ${name}\\b`).test(api));
     expect(revealed.sort()).toEqual(["FrameReader", "JuteReader", "JuteWriter"]);
