@@ -1,27 +1,40 @@
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
-import { describe, expect, inject, test } from "vitest";
+import { afterAll, beforeAll, describe, expect, inject, test } from "vitest";
 import { installNode } from "../../scripts/install-cached.mjs";
 import { inFullTier } from "../support/suites/tiers.ts";
+import { Project } from "./support/project.ts";
 
-const { clone } = inject("place");
+const { clone, tarball } = inject("place");
+
+let project: Project;
+
+beforeAll(async () => {
+  project = await Project.create();
+  await project.install(tarball);
+});
+afterAll(() => project.remove());
 
 describe.each(["21.7.3", ...inFullTier("18.20.8", "22.2.0")])("on Node.js %s", (version) => {
   const message = `Menagerie needs Node.js 20.19 or a later 20, or 22.12 or later. This is v${version}.`;
-  const node = (...args: string[]) => spawnSync(installNode(version), args, { cwd: clone, encoding: "utf8" });
+  const node = (...args: string[]) =>
+    spawnSync(installNode(version), args, { cwd: project.directory, encoding: "utf8" });
+  const oneLine = { status: 1, stdout: "", stderr: `${message}\n` };
 
-  test.each(["dist/bin/menagerie.js", "dist/bin/zk-server.js", "dist/bin/zk-cli.cjs", "scripts/prepare.mjs"])(
-    "%s ends with one line",
-    (program) => {
-      expect(node(join(clone, program))).toMatchObject({ status: 1, stdout: "", stderr: `${message}\n` });
-    },
-  );
+  test.each(["menagerie", "zkServer", "zkCli"])("%s ends with one line", (program) => {
+    expect(node(`node_modules/.bin/${program}`)).toMatchObject(oneLine);
+  });
+
+  test("the build of a checkout ends with that line", () => {
+    expect(node(join(clone, "scripts/prepare.mjs"))).toMatchObject(oneLine);
+  });
 
   test.each(["", "/recipes", "/server", "/testing"])(
     "importing menagerie%s fails with that line",
     (entry) => {
-      const program = `import("menagerie${entry}").catch((error) => console.log(error.message))`;
-      expect(node("-e", program).stdout).toBe(`${message}\n`);
+      const { status, stderr } = node("--input-type=module", "-e", `import "menagerie${entry}"`);
+      expect(stderr).toContain(`\nError: ${message}\n`);
+      expect(status).toBe(1);
     },
   );
 });
