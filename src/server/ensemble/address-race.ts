@@ -3,7 +3,7 @@ import type { SourceAddresses } from "./source-addresses.ts";
 
 export interface DialOptions {
   readonly network: Network;
-  readonly sources?: SourceAddresses;
+  readonly sources?: SourceAddresses | undefined;
   readonly timer: Timer;
   /** `cnxTimeout`: how long one address may take to connect. */
   readonly connectTimeoutMs: number;

@@ -12,7 +12,7 @@ const ACCEPTED_MAX = 1024;
 
 export interface LearnerLinksOptions extends Omit<LinkContext, "ended"> {
   readonly network: Network;
-  readonly sources?: SourceAddresses;
+  readonly sources?: SourceAddresses | undefined;
   /** `tcpKeepAlive`. */
   readonly hasTcpKeepAlive: boolean;
 }

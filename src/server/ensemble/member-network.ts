@@ -41,7 +41,8 @@ export class MemberNetwork {
     this.#security = start.security;
     this.#config = config;
     this.#view = start.view;
-    const sources = new SourceAddresses(ports.clock);
+    // Another ensemble may listen at a member's source address.
+    const sources = authenticatesPeers(config) ? new SourceAddresses(ports.clock) : undefined;
     this.links = createLearnerLinks(context, storageManager, network, sources);
     this.#election = createElectionNetwork(context, sources);
     this.#wildcards = new WildcardHosts(config.files.serverId, membership);
@@ -122,11 +123,16 @@ export class MemberNetwork {
   }
 }
 
+/** Whether a dialled server must prove its identity. */
+function authenticatesPeers({ ensemble, tls }: Config): boolean {
+  return (ensemble.hasTls && tls.quorum.verifiesServerName) || ensemble.sasl.learnerRequires;
+}
+
 function createLearnerLinks(
   { config, machine, ports, storage: { storageFactory }, step }: MemberContext,
   storageManager: StorageManager,
   network: Network,
-  sources: SourceAddresses,
+  sources: SourceAddresses | undefined,
 ): LearnerLinks {
   return new LearnerLinks({
     ...ports,
@@ -148,7 +154,7 @@ function createLearnerLinks(
 
 function createElectionNetwork(
   { config, ports, start: { security }, step, failed }: MemberContext,
-  sources: SourceAddresses,
+  sources: SourceAddresses | undefined,
 ): ElectionNetwork {
   const { ensemble } = config;
   return new ElectionNetwork({

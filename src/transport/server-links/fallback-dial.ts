@@ -7,7 +7,7 @@ export const FALLBACK_DELAY_MS = 250;
 export type Connect<T> = (
   host: string,
   connected: (socket: T) => void,
-  failed: (reason: string) => void,
+  failed: (reason: string, isRefused?: boolean) => void,
 ) => () => void;
 
 /**
@@ -26,10 +26,11 @@ export function dialWithFallback<T>(
   const cancelName = connect(
     to.host,
     (socket) => succeed(socket, false),
-    (reason) => {
+    (reason, isRefused) => {
       failure = reason;
-      tryFallback();
-      if (cancelFallback === undefined) failIfNameHas();
+      // A refusal shows that the name's machine runs. The fallback may be another of its addresses, with another server.
+      if (!isRefused) tryFallback();
+      if (isRefused || cancelFallback === undefined) failIfNameHas();
     },
   );
 

@@ -174,7 +174,7 @@ function connectWithin(
   { to: { host, port }, timeoutMs, hasTcpKeepAlive = false }: PeerDialOptions,
   reading: { readonly onread?: OnReadOpts },
   connected: (socket: Socket) => void,
-  failed: (reason: string) => void,
+  failed: (reason: string, isRefused?: boolean) => void,
 ): () => void {
   const where = hostAndPort(host, port);
   const socket = connectTcp({
@@ -186,15 +186,15 @@ function connectWithin(
     ...reading,
   });
   let hasEnded = false;
-  const abandon = (reason?: string): void => {
+  const abandon = (reason?: string, isRefused = false): void => {
     if (hasEnded) return;
     hasEnded = true;
     clearTimeout(timeout);
     socket.destroy();
-    if (reason !== undefined) failed(reason);
+    if (reason !== undefined) failed(reason, isRefused);
   };
   const timeout = setTimeout(() => abandon(`${where} did not answer within ${timeoutMs} ms`), timeoutMs);
-  socket.on("error", (error) => abandon(explain(error, where)));
+  socket.on("error", (error) => abandon(explain(error, where), dialErrorCode(error) === "ECONNREFUSED"));
   socket.once("close", () => abandon(explain(undefined, where)));
   socket.once("connect", () => {
     hasEnded = true;

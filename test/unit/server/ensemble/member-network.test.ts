@@ -23,7 +23,7 @@ const viewWith = (first: string, own = "h2:1:2") => ({
 });
 
 /** Server 2 of three, on a network without sockets. */
-async function member(settings = {}, view = viewWith("h1:1:2")) {
+async function member(settings = {}, view = viewWith("h1:1:2"), verifiesServerName = true) {
   const [clock, log, step] = [new VirtualClock(), new RecordedLog(), vi.fn()];
   const listening = new Map<string, Parameters<Network["listen"]>[1]>();
   const [cancel, refreshName] = [vi.fn(), vi.fn()];
@@ -50,7 +50,7 @@ async function member(settings = {}, view = viewWith("h1:1:2")) {
   };
   const network = new MemberNetwork(
     memberContext({
-      config: { files: { serverId: 2 }, ensemble },
+      config: { files: { serverId: 2 }, ensemble, tls: { quorum: { verifiesServerName } } },
       ports: { clock, timer: clock, log, network: wires },
       start: { view, security },
       storage: { storageFactory: { fieldBytesMax: 1000 } },
@@ -196,12 +196,20 @@ test("packets behind the one that closes a link are dropped", async () => {
   expect(step).toHaveBeenCalledOnce();
 });
 
+const { sasl } = virtualConfig({ dataDir: "/data", clientPort: "0" }).ensemble;
+
 test.each([
-  ["h3", "10.0.0.7"],
-  ["foreign", undefined],
-])("a server 3 that announces the name %s makes %s the fallback of h3", async (host, fallback) => {
-  const { accept, perform, dial } = await member();
-  accept().handler.received(encodeInitialMessage(3, [{ host, port: 2 }], 1));
-  perform({ dial: [{ link: -1, host: "h3", port: 1, timeoutMs: 5 }] });
-  expect(dial.mock.lastCall![0].fallbackAddress!()).toBe(fallback);
-});
+  ["h3", "TLS", "10.0.0.7", { hasTls: true }, true],
+  ["h3", "SASL", "10.0.0.7", { sasl: { ...sasl, learnerRequires: true } }, true],
+  ["h3", "TLS without names", undefined, { hasTls: true }, false],
+  ["h3", "plain TCP", undefined, {}, true],
+  ["foreign", "TLS", undefined, { hasTls: true }, true],
+])(
+  "a server 3 that announces the name %s over %s makes %s the fallback of h3",
+  async (host, _, fallback, settings, verifiesServerName) => {
+    const { accept, perform, dial } = await member(settings, undefined, verifiesServerName);
+    accept().handler.received(encodeInitialMessage(3, [{ host, port: 2 }], 1));
+    perform({ dial: [{ link: -1, host: "h3", port: 1, timeoutMs: 5 }] });
+    expect(dial.mock.lastCall![0].fallbackAddress?.()).toBe(fallback);
+  },
+);
