@@ -102,9 +102,14 @@ class BackupSchedule {
     });
   }
 
+  get #isInCharge(): boolean {
+    const { view } = this.#context;
+    return view.isServing() && ["leader", "standalone"].includes(view.serverState());
+  }
+
   async #run(): Promise<void> {
-    const { config, view, ports, waits } = this.#context;
-    const isInCharge = view.isServing() && ["leader", "standalone"].includes(view.serverState());
+    const { config, ports, waits } = this.#context;
+    const isInCharge = this.#isInCharge;
     if (!isInCharge) this.#failures = 0;
     this.#dueSinceMs = isInCharge ? (this.#dueSinceMs ?? ports.clock.now().elapsedMs) : undefined;
     const isDelayed =
@@ -131,7 +136,12 @@ class BackupSchedule {
       !this.#stopped.signal.aborted &&
       view.quorum()?.isSyncingLearner === true &&
       (ports.workingMemory ?? UNLIMITED_MEMORY).freeBytes() >= FREE_BYTES_FOR_PAUSE;
-    const source = yieldingSource(serverSource(this.#context), ports.timer, mustYield);
+    const source = yieldingSource(serverSource(this.#context), ports.timer, mustYield, (limitMs) =>
+      ports.log.info(
+        { location: this.#location, limitMs },
+        "the scheduled backup pauses while a member catches up with this leader",
+      ),
+    );
     return {
       ...source,
       txns: (after, through) => {
@@ -176,6 +186,13 @@ class BackupSchedule {
       this.#succeeded(result);
       return config.backup.intervalMs;
     } catch (error) {
+      if (!signal.aborted && !this.#isInCharge) {
+        ports.log.info(
+          { location },
+          "the scheduled backup has ended early, because this server no longer leads",
+        );
+        return 0;
+      }
       this.#failures++;
       if (!signal.aborted)
         ports.log.error({ location }, `the scheduled backup failed: ${(error as Error).message}`);

@@ -9,14 +9,22 @@ const PAUSED_MS_MAX = 60_000;
 /** A paused snapshot keeps the old state of changed znodes. It continues at this size, or it could run out of memory. */
 const QUEUED_BYTES_MAX = 1024 * 1024;
 
-/** Returns a source for one backup, whose streams pause while `mustYield` is true. */
-export function yieldingSource(source: Source, timer: Timer, mustYield: () => boolean): Source {
+/** Returns a source for one backup, whose streams pause while `mustYield` is true. `paused` reports the first pause. */
+export function yieldingSource(
+  source: Source,
+  timer: Timer,
+  mustYield: () => boolean,
+  paused: (limitMs: number) => void = () => {},
+): Source {
   let pausedMs = 0;
   async function* yielding(chunks: Chunks, queuedBytes = () => 0): Chunks {
     const mayPause = () => pausedMs < PAUSED_MS_MAX && queuedBytes() < QUEUED_BYTES_MAX;
     for await (const chunk of chunks) {
       yield chunk;
-      for (; mayPause() && mustYield(); pausedMs += CHECK_MS) await sleep(timer, CHECK_MS);
+      for (; mayPause() && mustYield(); pausedMs += CHECK_MS) {
+        if (pausedMs === 0) paused(PAUSED_MS_MAX);
+        await sleep(timer, CHECK_MS);
+      }
     }
   }
   return {

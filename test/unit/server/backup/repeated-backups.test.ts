@@ -16,7 +16,7 @@ import { CALLER, partsWithHistory } from "../../../support/servers/server-parts.
 const INTERVAL_MS = 3_600_000;
 const RETRY_MS = 300_000;
 
-test("each outage of the location is retried and counted anew, and a follower reports none", async () => {
+test("each outage of the location is retried and counted anew, and a former leader reports none", async () => {
   const [clock, disk, { machine }] = [new VirtualClock(), newDisk(), new CoreHarness()];
   await disk.makeDirectory("/data");
   const gauges: Record<string, () => number> = {};
@@ -26,7 +26,7 @@ test("each outage of the location is retried and counted anew, and a follower re
   const timer = {
     after(delayMs: number, action: () => void) {
       // Shorter timers belong to the running backup.
-      if (delayMs < 5000) return () => {};
+      if (delayMs > 0 && delayMs < 5000) return () => {};
       next = action;
       ended(delayMs);
       return () => {};
@@ -61,11 +61,20 @@ test("each outage of the location is retried and counted anew, and a follower re
     serverState.mockReturnValue(role);
     expect(await attempt()).toEqual([role === "leader" ? INTERVAL_MS : 5000, 0, 0]);
   }
+  // The leadership moves during a backup.
+  vi.spyOn(disk, "list").mockImplementation(() => {
+    serverState.mockReturnValue("follower");
+    return Promise.reject(new Error("the server changed its role"));
+  });
+  expect([await attempt(), await attempt()]).toEqual([
+    [0, 0, 0],
+    [5000, 0, 0],
+  ]);
 });
 
 describe("a scheduled backup beside a learner that catches up", () => {
   /** Resolves with the first pause of the backup, or with the wait for the next backup. */
-  async function firstWait(freeMiB: number) {
+  async function firstWait(freeMiB: number, log = SILENT_LOG) {
     const [clock, disk, { machine }] = [new VirtualClock(), newDisk(), new CoreHarness()];
     await disk.makeDirectory("/data");
     return new Promise<{ delayMs: number; resume: () => void; stop: () => Promise<void> }>((resolve) => {
@@ -78,7 +87,7 @@ describe("a scheduled backup beside a learner that catches up", () => {
       const stop = startBackupSchedule(
         partsWithHistory({
           config: { backup: { location: "/backups", intervalMs: INTERVAL_MS }, files: { dataDir: "/data" } },
-          ports: { clock, timer: { after }, disk, rng: createPrng(1), log: SILENT_LOG, workingMemory },
+          ports: { clock, timer: { after }, disk, rng: createPrng(1), log, workingMemory },
           metrics: { registry: { registerGauges() {} } },
           view: { isServing: () => true, serverState: () => "leader", quorum },
           waits: { isOverloaded: false },
@@ -88,9 +97,13 @@ describe("a scheduled backup beside a learner that catches up", () => {
     });
   }
 
-  test("pauses, and a shutdown ends the pause", async () => {
-    const { delayMs, resume, stop } = await firstWait(64);
+  test("pauses and logs why, and a shutdown ends the pause", async () => {
+    const info = vi.fn();
+    const { delayMs, resume, stop } = await firstWait(64, { ...SILENT_LOG, info });
     expect(delayMs).toBe(250);
+    expect(info.mock.calls).toEqual([
+      [expect.anything(), expect.stringContaining("while a member catches up")],
+    ]);
     const stopped = stop();
     resume();
     await stopped;
