@@ -283,6 +283,8 @@ export interface Inspection {
   readonly zxid: Zxid;
   /** The limit that the leader applies to the result. A log above it is not searched for gaps. */
   readonly snapshotSizeFactor: number;
+  /** The most bytes that the txns after `zxid` may have. Unlike the factor, it ignores the rest of their files. */
+  readonly diffBytesMax?: number;
 }
 
 export interface Dial {

@@ -101,18 +101,22 @@ export class StorageManager {
   }
 
   async inspection(
-    { link, zxid, snapshotSizeFactor }: Inspection,
+    { link, zxid, ...limits }: Inspection,
     signal: AbortSignal = new AbortController().signal,
   ): Promise<LogInspected> {
     return {
       kind: "logInspected",
       link,
       zxid,
-      ...(await this.#inspection(zxid, snapshotSizeFactor, signal)),
+      ...(await this.#inspection(zxid, limits, signal)),
     };
   }
 
-  async #inspection(zxid: Zxid, snapshotSizeFactor: number, signal: AbortSignal): Promise<InspectedLog> {
+  async #inspection(
+    zxid: Zxid,
+    limits: Omit<Inspection, "link" | "zxid">,
+    signal: AbortSignal,
+  ): Promise<InspectedLog> {
     // Each read that hangs occupies one of the few threads that also write the log.
     if (zxid < this.#holeThrough || [...this.#searches].some((each) => each.aborted)) return NOTHING;
     const { disk, storage, log } = this.#options;
@@ -123,7 +127,7 @@ export class StorageManager {
     try {
       return await new Promise((resolve, reject) => {
         onAbort(signal, () => reject(signal.reason));
-        inspectLog({ disk, directory, zxid, ...known, recordBytesMax, snapshotSizeFactor, signal })
+        inspectLog({ disk, directory, zxid, ...known, recordBytesMax, ...limits, signal })
           .finally(() => this.#searches.delete(signal))
           .then(resolve, reject);
       });

@@ -17,6 +17,8 @@ export interface InspectOptions extends LogSource {
   readonly completeFrom: Zxid;
   /** `snapshotSizeFactor`: the most log data to send, as a fraction of the snapshot's size; 0 = no limit. */
   readonly snapshotSizeFactor: number;
+  /** The most bytes that the txns after `zxid` may have. By default there is no limit. */
+  readonly diffBytesMax?: number;
 }
 
 export interface InspectedLog {
@@ -50,14 +52,27 @@ export async function inspectLog(options: InspectOptions): Promise<InspectedLog>
   const readFiles = holder === undefined ? [] : files.slice(files.indexOf(holder));
   const bytes = await sumOfSizes(disk, directory.logDir, readFiles);
   const found = { atOrBelow, above, bytes, snapshotBytes };
-  if (zxid >= completeFrom || above === undefined) return found;
-  // This much log will not be sent anyway, so skip the search for gaps.
-  if (bytes > bytesMax) return found;
+  // This much log will not be sent anyway, so skip the other searches.
+  if (above === undefined || bytes > bytesMax) return found;
+  if (await exceedsDiffLimit(options, bytes)) return NOTHING;
+  if (zxid >= completeFrom) return found;
   const isComplete = await reachesAll(
     options,
     snapshots.map((snapshot) => snapshot.zxid),
   );
   return isComplete ? found : NOTHING;
+}
+
+/** The files also have earlier txns and preallocated space, so their size can only show that a DIFF is small. */
+async function exceedsDiffLimit(options: InspectOptions, fileBytes: number): Promise<boolean> {
+  const { directory, zxid, diffBytesMax = Number.POSITIVE_INFINITY } = options;
+  if (fileBytes <= diffBytesMax) return false;
+  let bytes = 0;
+  for await (const records of readLog({ ...options, directory: directory.logDir, from: nextZxid(zxid) })) {
+    for (const record of records) bytes += record.bytes.length;
+    if (bytes > diffBytesMax) return true;
+  }
+  return false;
 }
 
 /**

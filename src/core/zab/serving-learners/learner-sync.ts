@@ -12,6 +12,9 @@ import { type LogInspection, planSync, type SyncPlan } from "./sync-plan.ts";
 
 type DecidedPlan = Exclude<SyncPlan, { readonly mode: "inspect" | "wait" }>;
 
+/** A DIFF of this size is sent even if the tree is smaller, so that a few large writes do not disconnect clients. */
+const SMALL_DIFF_BYTES = 2 * 1024 * 1024;
+
 /** Brings a learner up to date with the leader (quorum-protocol 3.4). Packets are sent in the order they are queued. */
 export class LearnerSync {
   readonly #context: PeerContext;
@@ -32,7 +35,14 @@ export class LearnerSync {
   start(learner: ServedLearner, inspection: LogInspection | undefined, learners: ServedLearners): boolean {
     const { currentEpoch, database, ensemble, peerOutbox } = this.#context;
     const { committed } = database;
-    // A learner that holds clients is only seconds behind, and a snapshot would disconnect them. 0 means no limit.
+    // The quorum may wait for this learner, so a DIFF must not take longer than a snapshot. The factor 0 means no limit.
+    const diffBytesMax =
+      ensemble.snapshotSizeFactor === 0
+        ? Number.POSITIVE_INFINITY
+        : Math.max(SMALL_DIFF_BYTES, database.snapshotBytes);
+    let bytesInMemory = 0;
+    for (const { zxid, bytes } of committed) if (zxid > learner.lastZxid) bytesInMemory += bytes.length;
+    // A snapshot would disconnect the clients that a learner holds, so only that limit applies to it.
     const snapshotSizeFactor = Math.min(
       ensemble.snapshotSizeFactor,
       learner.holdsClients ? 0 : Number.POSITIVE_INFINITY,
@@ -42,7 +52,7 @@ export class LearnerSync {
       committed: Array.from(committed, ({ zxid }) => zxid),
       before: committed.zxidBefore,
       last: database.lastProcessedZxid,
-      isSnapshotForced: ensemble.forcesSnapshotSync,
+      isSnapshotForced: ensemble.forcesSnapshotSync || bytesInMemory > diffBytesMax,
       epoch: currentEpoch,
       isHistorySafe: this.#isHistorySafeWith(learner),
       cutsExactly: learner.isOurs,
@@ -51,7 +61,7 @@ export class LearnerSync {
     });
     if (plan.mode === "inspect") {
       learner.phase = "inspecting";
-      peerOutbox.inspection({ link: learner.link, zxid: learner.lastZxid, snapshotSizeFactor });
+      peerOutbox.inspection({ link: learner.link, zxid: learner.lastZxid, snapshotSizeFactor, diffBytesMax });
       return false;
     }
     if (plan.mode === "wait") {

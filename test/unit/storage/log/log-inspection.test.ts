@@ -42,6 +42,12 @@ describe("inspectLog", () => {
     expect(await inspection(zxid)).toMatchObject({ atOrBelow, above, snapshotBytes: 123 });
   });
 
+  it("applies the limit of a DIFF to the txns after the zxid, and not to their files", async () => {
+    const limited = { ...KNOWN, diffBytesMax: sizes("log.100000001") / 2 };
+    expect(await inspection(0x1_0000_0003, undefined, limited)).toMatchObject({ above: 0x1_0000_0004 });
+    expect(await inspection(7, undefined, limited)).toMatchObject(NOTHING);
+  });
+
   it("reports the number of bytes that would have to be read", async () => {
     expect((await inspection(7)).bytes).toBe(sizes("log.5", "log.a", "log.100000001"));
     expect((await inspection(9)).bytes).toBe(sizes("log.a", "log.100000001"));

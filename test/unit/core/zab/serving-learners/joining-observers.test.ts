@@ -18,6 +18,7 @@ import { QuorumPacket } from "../../../../../src/protocol/records/quorum.ts";
 import { makeZxid, ZXID_ZERO } from "../../../../../src/protocol/zxid.ts";
 import { newMachine } from "../../../../support/core/pipeline-parts.ts";
 import { session } from "../../../../support/data/tree.ts";
+import { override } from "../../../../support/override.ts";
 import { errorTxn } from "../../../../support/zab/foreign-messages.ts";
 import { loneContext, upstreamWith } from "../../../../support/zab/lone-learner.ts";
 
@@ -155,17 +156,42 @@ test("an Apache observer gets NEWLEADER after its snapshot, and a bare UPTODATE"
 test.each([
   [true, { kind: "log", after: 2, through: 9 }],
   [false, { kind: "snapshot" }],
-])("a learner that holds clients (%s) gets a log of any size", (holdsClients, stream) => {
-  const { context, take } = loneContext();
-  vi.spyOn(context.database, "lastProcessedZxid", "get").mockReturnValue(makeZxid(0, 9));
-  const learner = Object.assign(new ServedLearner(1, "", 0, 0), { holdsClients, lastZxid: 2 });
-  new LearnerSync(context, () => true).start(
-    learner,
-    { atOrBelow: makeZxid(0, 2), above: makeZxid(0, 3), bytes: 9, snapshotBytes: 1 },
-    new ServedLearners(context, () => {}),
-  );
-  expect(take().sendNow.at(-1)).toMatchObject(stream);
-});
+])(
+  "a learner that holds clients (%s) gets a log whose files exceed snapshotSizeFactor",
+  (holdsClients, stream) => {
+    const { context, take } = loneContext();
+    vi.spyOn(context.database, "lastProcessedZxid", "get").mockReturnValue(makeZxid(0, 9));
+    const learner = Object.assign(new ServedLearner(1, "", 0, 0), { holdsClients, lastZxid: 2 });
+    new LearnerSync(context, () => true).start(
+      learner,
+      { atOrBelow: makeZxid(0, 2), above: makeZxid(0, 3), bytes: 9, snapshotBytes: 1 },
+      new ServedLearners(context, () => {}),
+    );
+    expect(take().sendNow.at(-1)).toMatchObject(stream);
+  },
+);
+
+test.each([
+  [2, 0, 0.33, "txns"],
+  [3, 0, 0.33, "snapshot"],
+  [3, 4_000_000, 0.33, "txns"],
+  [3, 0, 0, "txns"],
+])(
+  "%i missed txns of 1 MB, a tree of %i bytes and the factor %f make the leader send %s",
+  (count, treeBytes, snapshotSizeFactor, kind) => {
+    const { context, take } = loneContext();
+    const { database } = override(context, { ensemble: { ...context.ensemble, snapshotSizeFactor } });
+    for (let at = 1; at <= 5; at++)
+      database.committed.append(makeZxid(0, at), new Uint8Array(1e6), makeZxid(0, at - 1));
+    override(database, { lastProcessedZxid: makeZxid(0, 5), snapshotBytes: treeBytes });
+    const learner = Object.assign(new ServedLearner(1, "", 0, 0), {
+      holdsClients: true,
+      lastZxid: 5 - count,
+    });
+    new LearnerSync(context, () => true).start(learner, undefined, new ServedLearners(context, () => {}));
+    expect(take().sendNow.at(-1)).toMatchObject({ kind });
+  },
+);
 
 test("a learner's wait for a quorum is logged once", () => {
   const { context } = loneContext();
