@@ -1,20 +1,28 @@
 import { Buffer } from "node:buffer";
 import { decodeNotification, encodeNotification } from "../../../core/election/notification.ts";
 import type { ElectionVote } from "../../../core/election/vote.ts";
+import { quorumSystemOf } from "../../../core/quorum/quorum-system.ts";
 import { containsAllQuorums, isKnown, votersOf } from "../../../core/quorum/quorum-view.ts";
 import {
   areRelated,
   areSuspect,
   shareZnode,
   supersedes,
+  txnAtOrBelow,
 } from "../../../core/zab/lineage/compare-histories.ts";
-import { changesOnly, guessedHistory, type History, isEmpty } from "../../../core/zab/lineage/lineage.ts";
+import {
+  changesOnly,
+  guessedHistory,
+  type History,
+  isEmpty,
+  lastCommitted,
+} from "../../../core/zab/lineage/lineage.ts";
 import { readHistory, writeHistory } from "../../../core/zab/lineage/lineage-codec.ts";
 import { aheadOfEnsemble, isRejected, otherEnsemble, relationOf } from "../../../core/zab/lineage/verdict.ts";
 import type { NotificationReceived } from "../../../core/zab/peer-io.ts";
 import { JuteError, JuteReader } from "../../../protocol/jute-reader.ts";
 import { JuteWriter } from "../../../protocol/jute-writer.ts";
-import { ZXID_NONE, type Zxid, zxidText } from "../../../protocol/zxid.ts";
+import { counterOf, ZXID_NONE, type Zxid, zxidText } from "../../../protocol/zxid.ts";
 import { type RepairContext, validityTicks } from "../repair/repair-context.ts";
 import { asVersion1, claimIn, type RepairMessage, withRepairMessage } from "../repair/repair-wire.ts";
 
@@ -32,14 +40,21 @@ interface Sender {
   isIgnored?: boolean;
   /** Positive while the sender is known to be looking for a leader. */
   lookingTicks: number;
-  /** The txn that a leader must have because this voter is damaged and can still read it, and for how long. */
-  claim?: { readonly zxid: Zxid; ticksLeft: number } | undefined;
+  claim?: Claim | undefined;
+}
+
+/** A txn that a leader must have, because a running voter has it and it may have been acknowledged. */
+interface Claim {
+  readonly zxid: Zxid;
+  /** An intact voter's epoch. It would itself vote for a candidate with a higher one. */
+  readonly epoch?: number;
+  ticksLeft: number;
 }
 
 /**
  * Decides which votes reach the state machine, and when (decision 44). Votes carry their sender's history. A vote from
  * or to a server with an incompatible one is replaced by an abstention, so that each history can form its own quorum.
- * A vote for a candidate that may lack acknowledged txns is held back while a damaged voter has them.
+ * A vote for a candidate that may lack acknowledged txns is held back while a running voter has them.
  */
 export class VoteScreen {
   readonly #context: RepairContext;
@@ -85,13 +100,35 @@ export class VoteScreen {
     }
     if (isMember) sender.held = { ...input, payload: Buffer.from(input.payload) };
     else step(input);
-    if (message !== undefined && message.kind !== "lineage" && votersOf(machine.view).has(from)) {
-      // A member without data may have acknowledged any txn.
-      const zxid = claimIn(message)[machine.currentEpoch === 0 ? "readable" : "committed"];
-      sender.claim = { zxid, ticksLeft: validityTicks(this.#context) };
-      if (before?.claim === undefined && !machine.isDamaged) step({ kind: "candidateRequired", zxid });
-    }
+    if (message !== undefined && votersOf(machine.view).has(from))
+      sender.claim = this.#claimOf(history, message);
+    if (sender.claim !== undefined && !machine.isDamaged) this.#withdrawSupport(sender.claim, before?.claim);
     return true;
+  }
+
+  /** This member may already support a candidate that a new claim excludes. */
+  #withdrawSupport(claim: Claim, before: Claim | undefined): void {
+    const { step } = this.#context;
+    if (claim.zxid === before?.zxid && claim.epoch === before.epoch) return;
+    if (claim.epoch === undefined) step({ kind: "candidateRequired", zxid: claim.zxid });
+    else
+      for (const { held, vote } of this.#senders.values())
+        if (held === undefined && this.#excludes(claim, vote))
+          step({ kind: "revote", ifSupporting: vote.leader });
+  }
+
+  /** A damaged voter is no candidate, and an intact one may abstain. Neither must be outvoted with the help of a lost disk. */
+  #claimOf(history: History, message: RepairMessage): Claim | undefined {
+    const { currentEpoch, view } = this.#context.machine;
+    const ticksLeft = validityTicks(this.#context);
+    // A member without data may have acknowledged any txn.
+    const isEmptied = currentEpoch === 0;
+    if (message.kind !== "lineage")
+      return { zxid: claimIn(message)[isEmptied ? "readable" : "committed"], ticksLeft };
+    // A voter with the weight 0 never leads, so waiting for it would not help.
+    if (history.isGuessed || quorumSystemOf(view.committed).weightOf(history.sid) === 0) return undefined;
+    const zxid = txnAtOrBelow(history.lineage, isEmptied ? history.lastZxid : lastCommitted(history));
+    return counterOf(zxid) === 0 ? undefined : { zxid, epoch: history.currentEpoch, ticksLeft };
   }
 
   /** Passes on the votes that need not wait any longer. */
@@ -119,22 +156,33 @@ export class VoteScreen {
     this.release();
   }
 
-  /** Whether a damaged voter has more than this candidate. */
-  #expectsBetter({ state, zxid, peerEpoch }: ElectionVote): boolean {
-    const { machine, ports } = this.#context;
-    const { lastZxid, currentEpoch } = machine;
-    const required = Math.max(...[...this.#senders.values()].map(({ claim }) => claim?.zxid ?? ZXID_NONE));
-    if (state !== "looking" || zxid === ZXID_NONE) return false;
+  #excludes(claim: Claim, { state, leader, zxid, peerEpoch }: ElectionVote): boolean {
+    const { currentEpoch, lastZxid, sid } = this.#context.machine;
+    const { epoch = peerEpoch } = claim;
+    // A voter that has decided already would otherwise make this member the leader.
+    const elects = state === "looking" || (state === "following" && leader === sid);
+    if (!elects || zxid === ZXID_NONE || peerEpoch > epoch) return false;
+    // An emptied member has also forgotten its epochs, so it could let a second leader begin the same one.
+    if (currentEpoch === 0 && peerEpoch < epoch) return true;
     // A member that is a better candidate itself never adopts this vote, but it must learn the voter's round.
-    if (zxid < required && (lastZxid < required || currentEpoch < peerEpoch)) {
-      const text =
-        `this server votes for no leader that lacks the txns of a damaged member (up to ${zxidText(required as Zxid)}). ` +
-        "If no leader appears, run `menagerie recover`";
-      if (!this.#hasWarned) ports.log.warn({}, text);
+    return zxid < claim.zxid && (lastZxid < claim.zxid || currentEpoch < peerEpoch);
+  }
+
+  /** Whether a running voter has more than this candidate. */
+  #expectsBetter(vote: ElectionVote): boolean {
+    const { ports } = this.#context;
+    const claims = [...this.#senders.values()].flatMap(({ claim }) => claim ?? []);
+    const unmet = claims.filter((claim) => this.#excludes(claim, vote));
+    const damaged = unmet.filter(({ epoch }) => epoch === undefined).map((claim) => claim.zxid);
+    if (damaged.length > 0 && !this.#hasWarned) {
       this.#hasWarned = true;
-      return true;
+      ports.log.warn(
+        {},
+        `this server votes for no leader that lacks the txns of a damaged member (up to ${zxidText(Math.max(...damaged) as Zxid)}). ` +
+          "If no leader appears, run `menagerie recover`",
+      );
     }
-    return false;
+    return unmet.length > 0;
   }
 
   #isApart({ history, vote }: Sender): boolean {

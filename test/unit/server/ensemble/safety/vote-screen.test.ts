@@ -222,6 +222,44 @@ test("a later epoch that lacks committed txns gets no support, and yields to a v
   expect(admits(3, BEHIND)).toBe(false);
 });
 
+test.each([
+  ["an emptied member", 0, 0, 8, 1, false],
+  ["an emptied member", 0, 0, 9, 1, true],
+  ["an emptied member", 0, 0, 8, 2, true],
+  ["an emptied member", 0, 0, 9, 0, false],
+  ["a restored member", 1, 2, 6, 1, false],
+  ["a restored member", 1, 2, 7, 1, true],
+])(
+  "%s (epoch %i, txn %i) hears a voter abstain that has 9 txns and 7 commits, and backs txn %i in epoch %i: %s",
+  (_, currentEpoch, ownTxns, txns, peerEpoch, isBacked) => {
+    const { admits, machine, screen, step } = electing(founded(1, ownTxns));
+    override(machine, { currentEpoch, lastZxid: makeZxid(currentEpoch, ownTxns) });
+    admits(3, { ...OURS, committed: makeZxid(1, 7) }, { leader: 3, zxid: ZXID_NONE });
+    admits(2, founded(1, txns), { leader: 2, zxid: makeZxid(1, txns), peerEpoch });
+    screen.release();
+    expect(step.mock.calls.flat().some(({ from }) => from === 2)).toBe(isBacked);
+  },
+);
+
+test("an emptied member withdraws its support when it hears of a voter with more, and only then", () => {
+  const { admits, machine, screen, step } = electing(founded(1, 0));
+  override(machine, { currentEpoch: 0, lastZxid: ZXID_ZERO });
+  admits(2, founded(1, 5), { leader: 2, zxid: makeZxid(1, 5) });
+  screen.release();
+  step.mockClear();
+  for (const _ of [1, 2]) admits(3, OURS, { leader: 3, zxid: ZXID_NONE });
+  expect(step.mock.calls.flat()).toEqual([{ kind: "revote", ifSupporting: 2 }]);
+});
+
+test("an emptied member does not lead for a voter that follows it, while another has txns", () => {
+  const { admits, machine, screen, step } = electing(founded(1, 0));
+  override(machine, { currentEpoch: 0, lastZxid: ZXID_ZERO });
+  admits(3, OURS, { leader: 3, state: "leading" });
+  admits(2, founded(1, 0), { state: "following", leader: 1, zxid: ZXID_ZERO, peerEpoch: 0 });
+  screen.release();
+  expect(step.mock.calls.flat().flatMap(({ from }) => from ?? [])).toEqual([3]);
+});
+
 test("an empty leader steps down three times for a voter with data, however many others abstain", () => {
   const { admits, step } = electing(UNUSED, {});
   for (let round = 0; round < 5; round++) {
