@@ -7,7 +7,7 @@ import { membershipTextOf, shapeOf } from "../../sim/shapes/shape.ts";
 import { zooCfgOf } from "../../sim/shapes/zoo-cfg.ts";
 import type { VirtualMember } from "../../sim/virtual/virtual-member.ts";
 import { createPrng } from "../../src/base/prng.ts";
-import { PortMonitor } from "../../src/core/zab/failure-detection/port-monitor.ts";
+import { JoinMonitor } from "../../src/core/zab/failure-detection/join-monitor.ts";
 import { encodeCommit, encodeProposal, PacketType } from "../../src/core/zab/packets.ts";
 import type { Peer } from "../../src/core/zab/peer.ts";
 import type { PeerInput } from "../../src/core/zab/peer-io.ts";
@@ -63,7 +63,7 @@ describe("the liveness checker", { timeout: 120_000 }, () => {
   });
 
   it.runIf(IS_FULL_TIER)("fails if a member without a quorum port remains a candidate", async () => {
-    using _ = vi.spyOn(PortMonitor.prototype, "takeAbstention").mockReturnValue(false);
+    using _ = vi.spyOn(JoinMonitor.prototype, "takeAbstention").mockReturnValue(false);
     expect(await firstViolation()).toMatch(/quorum port of s\d is unreachable/);
   });
 

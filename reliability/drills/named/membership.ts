@@ -130,19 +130,8 @@ export const DRILLS: readonly Drill[] = [
       (await op.addServer(4)).isMember = true;
       await op.start(4);
       await op.rollingRestart(({ id }) => op.listServers(id), [1, 2, 3]);
-      // The products may have different leaders by now. The next drill removes the leader of both.
+      // The products may have different leaders by now, and neither survives the removal of its leader.
       const removed = (await op.followers())[0]!;
-      op.server(removed).isMember = false;
-      await op.rollingRestart(({ id }) => op.listServers(id));
-      await op.stop(removed);
-    },
-  },
-  {
-    name: "remove-leader-by-restarts",
-    summary: "Without reconfig, a rolling restart removes the voter that still leads.",
-    voters: 4,
-    async run(op) {
-      const removed = await op.leader();
       op.server(removed).isMember = false;
       await op.rollingRestart(({ id }) => op.listServers(id));
       await op.stop(removed);

@@ -62,6 +62,11 @@ export class EpochChoice {
     this.#count();
   }
 
+  /** False if this learner waits for the epoch's quorum, but was not counted: it had accepted that epoch before. */
+  mayCount({ phase, sid }: ServedLearner): boolean {
+    return this.#isAcknowledged || phase !== "electing" || this.#electing.has(sid);
+  }
+
   /** Handles the first packet of a learner. @throws JuteError if it is malformed */
   introduced(learner: ServedLearner, { type, zxid, data }: QuorumPacket): void {
     const { learners, leadership, roll } = this.#deps;
@@ -86,6 +91,7 @@ export class EpochChoice {
     learner.phase = "introduced";
     learners.closeOthersOf(learner);
     if (roll.isRolling) {
+      if (learner.countsIn(this.#context.view)) roll.voterWaits();
       learners.close(learner, "the epoch is changing; it can join again afterwards");
       return;
     }

@@ -67,6 +67,13 @@ export class EpochRoll implements EpochGuard {
     return this.#context.nowMs >= this.#deadlineMs;
   }
 
+  /** A voter cannot join during the change. If that is stuck, an election can replace a failed follower by this voter. */
+  voterWaits(): void {
+    const { detectionTimeMs, initLimitMs, nowMs } = this.#context;
+    const startedMs = this.#deadlineMs - initLimitMs;
+    if (nowMs - startedMs >= 2 * detectionTimeMs) this.#deadlineMs = nowMs;
+  }
+
   /** The leader has begun to propose. */
   begin(proposals: Proposals): void {
     this.#proposals = proposals;
@@ -110,10 +117,10 @@ export class EpochRoll implements EpochGuard {
   }
 
   #start(epoch: number): void {
-    const { tickMs, nowMs, ensemble, oracle } = this.#context;
+    const { initLimitMs, nowMs, oracle } = this.#context;
     this.#stage = "draining";
     this.#epoch = oracle?.ownEpochFrom(epoch) ?? epoch;
-    this.#deadlineMs = nowMs + ensemble.initLimitTicks * tickMs;
+    this.#deadlineMs = nowMs + initLimitMs;
     for (const learner of [...this.#learners]) {
       // Also disconnect a learner that is still in the previous epoch change: we could not tell which change its ACK is
       // for.

@@ -101,189 +101,58 @@ describe("a round", () => {
   });
 });
 
-describe("a leader that does not serve yet", () => {
-  function elected(ids: number[], backers: number[]) {
-    const leader = start(selfOf(ids));
-    for (const sid of backers) leader.receive(sid, vote(1, { electionEpoch: 2 }));
-    leader.election.tick(200);
-    expect(leader.election.take().decided).toMatchObject(LEADING);
-    return leader;
+describe("a voter that finds a leader without a visible quorum", () => {
+  /** Whether server 1 follows server 3 after each of that server's notifications. */
+  function joins(self = selfOf(), others: readonly (readonly [number, ElectionVote])[] = []): boolean[] {
+    const { election, receive } = start(self);
+    for (const [from, sent] of others) receive(from, sent);
+    return [0, 1].map(() => {
+      receive(3, vote(3, { ...LEADING, electionEpoch: 7 }));
+      return election.take().decided?.vote.leader === 3;
+    });
   }
 
-  function repliesTo({ election, receive }: ReturnType<typeof start>, repeated: ElectionVote): unknown[] {
-    for (const nowMs of [1000, 2000]) receive(3, repeated, nowMs);
-    return election.take().send.map(({ payload }) => stateIn(payload));
-  }
+  test("counts itself once the leader has said twice that it leads", () => {
+    expect(joins()).toEqual([false, true]);
+  });
 
-  test.each([
-    [[1, 2, 3], []],
-    [[1, 2, 3, 4, 5], [4]],
-  ])("is joined by a returning voter of %j although a backer is silent", (ids, healthy) => {
-    const leader = elected(ids, [2, ...healthy]);
-    const voter = start(selfOf(ids, { sid: 3, lastZxid: 9 }));
-    for (const nowMs of [0, 1000, 1001]) {
-      voter.election.tick(nowMs);
-      for (const { to, payload } of voter.election.take().send) {
-        if (to === 1) leader.election.receive(3, payload, nowMs);
-        if (to === 4) voter.receive(4, vote(1, { ...FOLLOWING, electionEpoch: 2 }), nowMs);
-      }
-      for (const { payload } of leader.election.take().send) voter.election.receive(1, payload, nowMs);
-    }
-    expect(voter.election.take().decided).toMatchObject({ ...FOLLOWING, vote: { leader: 1 } });
+  test("still needs the rest of a quorum", () => {
+    const five = selfOf([1, 2, 3, 4, 5]);
+    expect([joins(five), joins(five, [[4, vote(3, FOLLOWING)]])]).toEqual([
+      [false, false],
+      [false, true],
+    ]);
   });
 
   test.each([
-    ["a worse vote", vote(3, { zxid: 9 }), "looking"],
-    ["a better vote", vote(3), "leading"],
-    ["a later round", vote(3, { zxid: 9, electionEpoch: 3 }), "leading"],
-    ["an abstention", vote(3, { zxid: ZXID_NONE }), "leading"],
-    ["its own vote", vote(1, { electionEpoch: 2 }), "leading"],
-  ])("repeats its vote only if the voter would adopt it: %s", (_, repeated, second) => {
-    expect(repliesTo(elected([1, 2, 3], [2]), repeated)).toEqual(["leading", second]);
+    ["has no data", { lastZxid: 0, currentEpoch: 0 }],
+    ["abstains", { lastZxid: ZXID_NONE }],
+    ["is an observer", { sid: 9, learnerType: "observer" }],
+    ["has a later epoch", { currentEpoch: 2 }],
+  ])("does not count itself if it %s", (_, self) => {
+    expect(joins(selfOf(undefined, self))).toEqual([false, false]);
   });
 
-  test("is abandoned by a backer although it has invited another voter", () => {
-    const leader = elected([1, 2, 3, 4, 5], [2, 4]);
-    repliesTo(leader, vote(3, { zxid: 9 }));
-    leader.receive(3, vote(1, { electionEpoch: 2 }));
-    expect(leader.election.isAbandoned).toBe(false);
-    leader.receive(4, vote(4, { electionEpoch: 3 }));
-    expect(leader.election.isAbandoned).toBe(true);
-  });
-
-  test("counts a voter that it has invited in an earlier election", () => {
-    const leader = elected([1, 2, 3], [2]);
-    repliesTo(leader, vote(3, { zxid: 9 }));
-    leader.election.start(selfOf(), 3000);
-    leader.receive(3, vote(1, { electionEpoch: 3 }), 3000);
-    leader.election.tick(3200);
-    expect(leader.election.take().decided).toMatchObject(LEADING);
-    expect(leader.election.isAbandoned).toBe(false);
-  });
-
-  test.each([{ zxid: 11 }, { peerEpoch: 2 }])(
-    "repeats no vote with a history that it lacks: %j",
-    (history) => {
-      const leader = start();
-      for (const sid of [2, 3]) leader.receive(sid, vote(1, { ...FOLLOWING, ...history }));
-      expect(leader.election.take().decided).toMatchObject(LEADING);
-      expect(repliesTo(leader, vote(3, { zxid: 9 }))).toEqual(["leading", "leading"]);
-    },
-  );
-
-  test("stops repeating its vote when it serves", () => {
-    const leader = elected([1, 2, 3], [2]);
-    leader.election.setEstablished("leading", vote(1, { electionEpoch: 2 }));
-    leader.election.take();
-    expect(repliesTo(leader, vote(3, { zxid: 9 }))).toEqual(["leading", "leading"]);
+  test.each([
+    ["leads a later epoch", vote(2, { ...LEADING, peerEpoch: 2 })],
+    ["is about to be elected", vote(2, { zxid: 11 })],
+  ])("does not count itself while another server %s", (_, sent) => {
+    const { election, receive } = start();
+    receive(2, sent);
+    for (const _ of [0, 1]) receive(3, vote(3, { ...LEADING, zxid: 0, electionEpoch: 7 }));
+    expect(election.isLooking).toBe(true);
   });
 });
 
-describe("a server that votes for a candidate which others do not list", () => {
-  const WITHOUT_4 = formatMembership(membershipOf([1, 2, 3]));
-
-  function votingFor4(over: object = {}, history: object = {}) {
-    const server = start(selfOf([1, 2, 3, 4], { sid: 3, isReconfigEnabled: false, ...over }));
-    server.receive(4, vote(4, history));
-    server.receive(1, vote(3, FOLLOWING), 0, WITHOUT_4);
-    server.election.take();
-    return server;
-  }
-
-  test("leads after the usual wait if they give it a quorum, and tells the voters that still look", () => {
-    const { election, receive } = votingFor4();
-    receive(2, vote(3), 100, WITHOUT_4);
-    expect(election.nextDeadline).toBe(300);
-    expect(election.backedZxid).toBe(10);
-    election.tick(300);
-    const { decided, send } = election.take();
-    expect(decided).toMatchObject({ ...LEADING, vote: { leader: 3, zxid: 10 } });
-    expect(send.map(({ to }) => to)).toEqual([2, 4]);
-  });
-
-  test("leads if they list the candidate as an observer", () => {
-    const { election, receive } = votingFor4();
-    receive(2, vote(3), 0, WITHOUT_4.replace("version", "server.4=s4:2888:3888:observer\nversion"));
-    election.tick(200);
-    expect(election.take().decided).toMatchObject(LEADING);
-  });
-
-  test.each([
-    ["lists the candidate", vote(3), undefined],
-    ["sends an unreadable configuration", vote(3), "server.1=?"],
-    ["backs another server", vote(2), WITHOUT_4],
-    ["backs it in an earlier round", vote(3, { electionEpoch: 0 }), WITHOUT_4],
-    ["backs a history that it lacks", vote(3, { ...FOLLOWING, zxid: 11 }), WITHOUT_4],
-  ])("does not count a voter that %s", (_, sent, config) => {
-    const { election, receive } = votingFor4();
-    receive(2, sent, 0, config);
-    election.tick(200);
-    expect(election.isLooking).toBe(true);
-  });
-
-  test("keeps looking if a backer changes its vote during the wait", () => {
-    const { election, receive } = votingFor4();
-    receive(2, vote(3), 0, WITHOUT_4);
-    receive(2, vote(2, { zxid: 9 }), 100, WITHOUT_4);
-    election.tick(200);
-    expect(election.isLooking).toBe(true);
-  });
-
-  test("does not count a voter that sends no configuration", () => {
-    const { election } = votingFor4();
-    election.receive(2, encodeNotification(vote(3), Buffer.alloc(0)).subarray(0, 40), 0);
-    election.tick(200);
-    expect(election.isLooking).toBe(true);
-  });
-
-  test.each([
-    ["if the candidate has a later txn", {}, { zxid: 11 }],
-    ["if the candidate has a later epoch", {}, { peerEpoch: 2 }],
-    ["with reconfig", { isReconfigEnabled: true }, {}],
-  ])("does not lead %s", (_, self, history) => {
-    const { election, receive } = votingFor4(self, history);
-    receive(2, vote(3), 0, WITHOUT_4);
-    election.tick(200);
-    expect(election.isLooking).toBe(true);
-  });
-
-  test.each([
-    ["the candidate has led a later epoch and is gone", 4, LEADING, true],
-    ["another voter follows it in a later epoch", 5, FOLLOWING, false],
-  ])("does not lead if %s", (_, from, state, isGone) => {
-    const { election, receive } = start(selfOf([1, 2, 3, 4, 5], { sid: 3, isReconfigEnabled: false }));
-    receive(4, vote(4));
-    receive(from, vote(4, { ...state, peerEpoch: 2 }));
-    if (isGone) election.unreachable(4, 0);
-    for (const sid of [1, 2]) receive(sid, vote(3), 0, WITHOUT_4);
-    election.tick(200);
-    expect(election.isLooking).toBe(true);
-  });
-
-  test.each([
-    ["is damaged", { lastZxid: ZXID_NONE, damagedLastZxid: 10 }],
-    ["is no voter", { sid: 9, learnerType: "observer" }],
-  ])("is no candidate if it %s", (_, self) => {
-    expect(new ElectionRound(selfOf(undefined, self), 1).candidacy).toBeUndefined();
-  });
-
-  test("does not lead without a backer, although its own weight is a quorum", () => {
-    const hierarchy = { groups: [{ id: 1, members: [1, 2, 3] }], weights: [{ id: 1, weight: 3 }] };
-    const view = { committed: { ...membershipOf([1, 2, 3]), hierarchy }, lastSeen: null };
-    const { election, receive } = start(selfOf(undefined, { view, isReconfigEnabled: false }));
-    receive(2, vote(2));
-    receive(3, vote(3, LEADING));
-    election.tick(200);
-    expect(election.isLooking).toBe(true);
-  });
-
-  test("follows the candidate if that one has a quorum too", () => {
-    const { election, receive } = start(selfOf([1, 2, 3, 4, 5], { sid: 3, isReconfigEnabled: false }));
-    for (const sid of [5, 4]) receive(sid, vote(5));
-    for (const sid of [1, 2]) receive(sid, vote(3), 0, WITHOUT_4);
-    election.tick(200);
-    expect(election.take().decided).toMatchObject({ ...FOLLOWING, vote: { leader: 5 } });
-  });
+test("a server that abstains notes that a voter still follows it, until its next search", () => {
+  const self = selfOf(undefined, { lastZxid: ZXID_NONE });
+  const { election, receive } = start(self);
+  receive(2, vote(3, FOLLOWING));
+  expect(election.isStillFollowed).toBe(false);
+  receive(2, vote(1, FOLLOWING));
+  expect(election.isStillFollowed).toBe(true);
+  election.start(self, 0);
+  expect(election.isStillFollowed).toBe(false);
 });
 
 describe("a search", () => {
@@ -295,11 +164,7 @@ describe("a search", () => {
     election.unreachable(3, 1000);
     expect(election.isLooking).toBe(false);
     election.start(selfOf(), 2000);
-    expect([election.take().decided, election.isAbandoned, election.nextDeadline]).toEqual([
-      undefined,
-      false,
-      3000,
-    ]);
+    expect([election.take().decided, election.nextDeadline]).toEqual([undefined, 3000]);
     expect(election.describeSearch()).toContain("no answer from servers 2, 3");
     receive(2, vote(2, { electionEpoch: 2 }), 2000);
     expect(election.nextDeadline).toBe(2200);
@@ -321,18 +186,6 @@ describe("a search", () => {
     expect([election.historyOf(2)?.zxid, election.historyOf(3)]).toEqual([12, undefined]);
     election.setEstablished("following", vote(2));
     expect(election.historyOf(2)).toBeUndefined();
-  });
-
-  test.each([
-    [9, false, false],
-    [11, false, true],
-    [11, true, false],
-  ])("whose backer then votes for zxid %i (oracle: %s) is abandoned: %s", (zxid, hasOracle, expected) => {
-    const { election, receive } = start(selfOf(), hasOracle);
-    receive(2, vote(1));
-    election.tick(200);
-    receive(2, vote(3, { zxid }), 200);
-    expect(election.isAbandoned).toBe(expected);
   });
 
   test("reports the newest offered configuration, and a malformed one once", () => {

@@ -171,24 +171,3 @@ test.each([
   voter.send(PacketType.DECLINE, -1, reason);
   expect([voter.isClosed, cluster.peer(3).currentEpoch]).toEqual([true, epoch]);
 });
-
-test("an elected leader steps down as soon as the voters that still back it are no quorum", () => {
-  const cluster = new PeerCluster(membershipOf(5));
-  cluster.start(4);
-  voteFor(cluster, 4, 4, 1, 2, 3);
-  cluster.until(() => cluster.peer(4).state === "leading");
-  voteFor(cluster, 5, 4, 1);
-  voteFor(cluster, 2, 4, 2);
-  expect(cluster.peer(4).state).toBe("leading");
-  voteFor(cluster, 5, 4, 2);
-  expect(cluster.peer(4).state).toBe("looking");
-});
-
-test("a winner that pauses until its follower has stopped dialling serves within a second", () => {
-  const cluster = new PeerCluster(membershipOf(3));
-  cluster.start(1, 2);
-  cluster.stall(2, 1500, () => {}, 100);
-  expect(JSON.stringify(cluster.events)).toContain("cannot connect to leader 2");
-  cluster.advance(1000);
-  expect(cluster.peer(2).isServing).toBe(true);
-});

@@ -31,12 +31,12 @@ describe("F12: a leader that only a minority connects to", () => {
     return cluster;
   }
 
-  it("F12: steps down when initLimit has passed, and has accepted no epoch", () => {
+  it("F12: steps down at its deadline, and has accepted no epoch", () => {
     const cluster = elected();
     const follower = cluster.connectFakePeer(5).send(FOLLOWERINFO, makeZxid(7, 0), learnerInfo(1, OURS));
-    cluster.advance(INIT_LIMIT_MS - 1000);
+    cluster.advance(2000);
     expect(cluster.peer(5).state).toBe("leading");
-    cluster.advance(1001);
+    cluster.advance(501);
     expect(cluster.peer(5).state).toBe("looking");
     expect(cluster.store(5)).toMatchObject({ accepted: 0, current: 0 });
     expect(follower.types).toEqual([]);

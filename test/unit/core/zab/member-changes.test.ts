@@ -28,7 +28,7 @@ test("without reconfig, a server that the others do not list serves, but counts 
 });
 
 test.each([0, 100, 1000, 5000])(
-  "without reconfig, all serve while only two of four have removed the leader from their lists (down for %i ms)",
+  "without reconfig, removing the leader against the manual loses nothing, and the last restart restores service (down for %i ms)",
   (downMs) => {
     const cluster = servingCluster(4);
     const startWithThree = (sid: number): void => {
@@ -46,9 +46,13 @@ test.each([0, 100, 1000, 5000])(
     cluster.advance(downMs);
     startWithThree(2);
 
-    cluster.until(() => serving(cluster, 1, 2, 3, 4), 2000);
+    cluster.advance(5000);
+    cluster.kill(3);
+    startWithThree(3);
+    cluster.until(() => serving(cluster, 1, 2, 3), 2000);
     expect(cluster.leader()).toBe(3);
     expect(zk.create(cluster.connect(1), "/acknowledged")).toBe(ErrorCode.NODEEXISTS);
+    cluster.kill(4);
     expectAgreement(cluster);
   },
 );

@@ -6,6 +6,7 @@ import {
 } from "../../../../../src/core/zab/failure-detection/status-message.ts";
 import { StatusSender } from "../../../../../src/core/zab/failure-detection/status-sender.ts";
 import type { Learner } from "../../../../../src/core/zab/learner/learner.ts";
+import { guessedHistory } from "../../../../../src/core/zab/lineage/lineage.ts";
 import type { Role } from "../../../../../src/core/zab/role.ts";
 import { override } from "../../../../support/override.ts";
 import { membershipOf } from "../../../../support/zab/ensemble-defaults.ts";
@@ -53,7 +54,7 @@ test("a leader with an overdue epoch withdraws once per epoch, in case the other
   const withdrawals = [1, 1, 2].map((epoch) => {
     leave.mockClear();
     state.currentEpoch = epoch;
-    monitor.roleBegins(false);
+    monitor.roleBegins(1, false);
     state.nowMs = monitor.nextDeadline;
     monitor.tick(leader);
     for (const sid of [1, 2]) monitor.received(sid, status("lagging", EPOCH_OVERDUE), leader);
@@ -67,6 +68,7 @@ function joining(extra: object = {}) {
   const { context, state } = leaderParts({
     tickMs: 400,
     syncLimitMs: 9000,
+    initLimitMs: 20_000,
     detectionTimeMs: 1200,
     mayVote: true,
     hold: { renew() {} },
@@ -83,32 +85,79 @@ function joining(extra: object = {}) {
     state.nowMs = monitor.nextDeadline;
     monitor.tick(role);
   }
-  /** The time until the next call of `action`, if that comes within 5 s. */
+  /** The time until the next call of `action`, if that comes within 30 s. */
   function msUntil(action: typeof leave, role: Role): number | undefined {
     const sinceMs = state.nowMs;
     action.mockClear();
-    while (state.nowMs < sinceMs + 5000) {
+    while (state.nowMs < sinceMs + 30_000) {
       tick(role);
       if (action.mock.calls.length > 0) return state.nowMs - sinceMs;
     }
     return undefined;
   }
-  return { monitor, send, leave, learnerIn, tick, msUntil };
+  return { context, monitor, send, leave, learnerIn, tick, msUntil };
 }
 
-test("each named successor has its own limit, during discovery and unless it may lack status messages", () => {
-  const { learnerIn, leave, monitor, msUntil } = joining();
-  function limitOf(role: Role, replies = false) {
-    monitor.roleBegins(true);
-    if (replies) monitor.received(3, status("noted"), role);
-    return msUntil(leave, role);
-  }
-  expect([
-    limitOf(learnerIn("acknowledged"), true),
-    limitOf(learnerIn("acknowledged")),
-    limitOf(learnerIn("dialling")),
-    limitOf(learnerIn("syncing", "synchronization"), true),
-  ]).toEqual([2600, undefined, 2600, undefined]);
+test.each(["dialling", "introduced", "acknowledged", "syncing"] as const)(
+  "a learner in the phase %s leaves a silent leader, each time four times later until it has served",
+  (phase) => {
+    const { learnerIn, leave, monitor, msUntil } = joining();
+    const limits = [0, 1, 2, 3].map((role) => {
+      if (role === 3) monitor.established(3);
+      monitor.roleBegins(3, false);
+      return msUntil(leave, learnerIn(phase));
+    });
+    expect(limits).toEqual([2600, 10_400, 19_800, 2600]);
+  },
+);
+
+test.each([
+  ["runs Apache", { lineage: { announced: new Map([[3, guessedHistory(3, 1)]]) } }],
+  ["may wait for this member's disk", { isQuiet: false }],
+  ["is not watched", { detectionTimeMs: Number.POSITIVE_INFINITY }],
+])("a learner stays with a silent leader that %s", (_, extra) => {
+  const { learnerIn, leave, monitor, msUntil } = joining(extra);
+  monitor.roleBegins(3, false);
+  expect(msUntil(leave, learnerIn("syncing"))).toBeUndefined();
+});
+
+test.each([
+  ["syncing", true, undefined],
+  ["dialling", false, undefined],
+  ["dialling", true, 2600],
+] as const)("replies to a learner in the phase %s (named: %s) leave it %s ms", (phase, isNamed, ms) => {
+  const { learnerIn, leave, monitor, msUntil, send } = joining();
+  const learner = learnerIn(phase);
+  send.mockImplementation(() => monitor.received(3, status("noted"), learner));
+  monitor.roleBegins(3, isNamed);
+  expect(msUntil(leave, learner)).toBe(ms);
+});
+
+test.each([
+  [0, []],
+  [2, ["leaderless"]],
+  [3, ["leaderless"]],
+])("a leader that has given up answers the token %i, as release 0.8.0 sends it, with %j", (token, kinds) => {
+  const { leave, monitor, msUntil, send } = joining({ currentEpoch: 1 });
+  const leader = idleLeader({ isServing: false, isQuorumConnected: false });
+  monitor.roleBegins(1, false);
+  for (const role of [null, leader]) monitor.received(2, status("lagging", token), role);
+  expect(msUntil(leave, leader)).toBe(2600);
+  monitor.received(2, status("lagging", token), null);
+  expect(send.mock.calls.map(([, { kind }]) => kind)).toEqual(kinds);
+});
+
+test.each([
+  [0, false],
+  [2, true],
+])("a winner without a quorum that has heard the token %i counts as unreachable: %s", (token, expected) => {
+  const { context, leave, monitor, msUntil } = joining();
+  const leader = idleLeader({ isServing: false, isQuorumConnected: false });
+  monitor.roleBegins(1, false);
+  monitor.received(2, status("lagging", token), leader);
+  msUntil(leave, leader);
+  expect(context.unreachedAtMs > 0).toBe(expected);
+  expect([1, 2, 3].map(() => monitor.takeAbstention())).toEqual([true, true, false]);
 });
 
 test.each([
@@ -118,9 +167,11 @@ test.each([
   [{ learnerType: "observer" }, undefined],
 ])("a learner with %j finds each leader's epoch overdue after %s ms", (extra, ms) => {
   const { learnerIn, monitor, msUntil, send } = joining(extra);
+  const overdue = vi.fn();
+  send.mockImplementation((_, { token }) => token === EPOCH_OVERDUE && overdue());
   for (let role = 0; role < 2; role++) {
-    monitor.roleBegins(false);
-    expect(msUntil(send, learnerIn("introduced"))).toBe(ms);
+    monitor.roleBegins(3, false);
+    expect(msUntil(overdue, learnerIn("introduced"))).toBe(ms);
   }
 });
 
@@ -133,7 +184,7 @@ test("neither ordinary queries nor those to an earlier role make a leader withdr
     [0, 0, 1],
     [1, 1, 1],
   ].map((tokens) => {
-    monitor.roleBegins(false);
+    monitor.roleBegins(3, false);
     tick(leader);
     for (const [at, token] of tokens.entries()) monitor.received(at + 2, status("lagging", token), leader);
     return leave.mock.calls.length;

@@ -35,7 +35,7 @@ function leaderlessCluster(): PeerCluster {
 test("a winner that ignores queries gets the 200 ms of silence that Apache needs, after each of its votes", () => {
   const cluster = leaderlessCluster();
   expect(recipients(cluster, 550, VOTE)).toEqual([2]);
-  expect(recipients(cluster, 250)).toEqual([2, 2, 2]);
+  expect(recipients(cluster, 250)).toEqual([2, 2]);
   expect(recipients(cluster, 550, VOTE)).toEqual([2]);
 });
 

@@ -229,7 +229,7 @@ test("a follower that must truncate its log gets the time to reload a large tree
   leader.linkAccepted({ kind: "linkAccepted", link: 2, remote: "s2" });
   send(2, PacketType.FOLLOWERINFO, ZXID_ZERO, learnerInfo(2, OURS));
   send(2, PacketType.ACKEPOCH, makeZxid(1, 6), int(0));
-  leader.disloyal(false, [2]);
+  leader.disloyal([2]);
   tick(51_000);
   expect(leader.learners.get(2)?.syncMode).toBe("TRUNC");
   expect(end.ended).not.toHaveBeenCalled();
@@ -238,20 +238,18 @@ test("a follower that must truncate its log gets the time to reload a large tree
 });
 
 test.each([
-  [-1, false, false, 0],
-  [0, false, false, 1],
-  [100, false, false, 1],
-  [101, false, false, 0],
-  [0, true, false, 0],
-  [-1, false, true, 1],
-  [-1, true, true, 0],
+  [-1, false, 0],
+  [0, false, 1],
+  [100, false, 1],
+  [101, false, 0],
+  [0, true, 0],
 ])(
-  "maxTimeToWaitForEpoch %i, a quorum (%s) and abandonment (%s) end a role of 100 ms %i times",
-  (waitForEpochMaxMs, hasQuorum, isAbandoned, ends) => {
+  "maxTimeToWaitForEpoch %i and a quorum (%s) end a role of 100 ms %i times",
+  (waitForEpochMaxMs, hasQuorum, ends) => {
     const { advance, connect, end, leader } = elected({ ensemble: { waitForEpochMaxMs } });
     if (hasQuorum) connect(2);
     advance(100);
-    leader.disloyal(isAbandoned, []);
+    leader.disloyal([]);
     expect(end.ended).toHaveBeenCalledTimes(ends);
   },
 );

@@ -40,7 +40,7 @@ test("a late vote of that follower does not shorten the wait", () => {
   const cluster = sendingLargeTree();
   const leader = cluster.peer(3).role as Leader;
   cluster.advance(50);
-  leader.disloyal(false, [1]);
+  leader.disloyal([1]);
   for (const link of leader.learners.keys()) cluster.step(3, { kind: "linkProgress", link });
   cluster.mute(1);
   let { role } = cluster.peer(3);

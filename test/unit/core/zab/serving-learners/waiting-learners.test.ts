@@ -28,7 +28,8 @@ test("a sync that waits for a commit gets its reply although another follower is
 });
 
 test("a learner waits beyond initLimit for a snapshot as long as bytes of it arrive", () => {
-  const { cluster, leaders } = followFakeLeader();
+  // The fake leader answers no query on the election port.
+  const { cluster, leaders } = followFakeLeader({ ensemble: { detectionTimeMs: 0 } });
   const leader = lead(leaders[0]!, 9).send(PacketType.SNAP, 7);
   for (let slice = 0; slice < 3; slice++) {
     cluster.step(1, { kind: "linkProgress", link: -1 });

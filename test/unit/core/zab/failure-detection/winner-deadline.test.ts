@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { serving, startServing, write } from "../../../../support/zab/cluster-fixtures.ts";
+import { serving, servingCluster, startServing, write } from "../../../../support/zab/cluster-fixtures.ts";
 import { membershipOf } from "../../../../support/zab/ensemble-defaults.ts";
 import { hasNode } from "../../../../support/zab/findings.ts";
 import { type ClusterOptions, PeerCluster } from "../../../../support/zab/peer-cluster.ts";
@@ -41,7 +41,7 @@ describe.each(["drop", "reject"] as const)("a firewall that %ss connections to t
   test("of two members of five does not let them take turns", () => {
     const cluster = filtered(5, [4, 5]);
     cluster.kill(3);
-    expect(pausesOf(cluster, [1, 2, 4, 5], 60_000)).toEqual([within(26_000)]);
+    expect(pausesOf(cluster, [1, 2, 4, 5], 60_000)).toEqual([within(7000)]);
   });
 
   test("costs one initLimit without early detection", () => {
@@ -68,10 +68,10 @@ describe.each(["drop", "reject"] as const)("a firewall that %ss connections to t
     expect(hasNode(cluster, 1, "/newest")).toBe(true);
   });
 
-  test("of that member is bypassed when another one with that log returns", () => {
+  test("of that member is bypassed at its next deadline when another one with that log returns", () => {
     const cluster = withNewestLog();
     cluster.start(2);
-    cluster.until(() => serving(cluster, 1, 2, 3), 10_000);
+    cluster.until(() => serving(cluster, 1, 2, 3), 21_000);
     expect(hasNode(cluster, 1, "/newest")).toBe(true);
   });
 
@@ -93,4 +93,29 @@ describe.each(["drop", "reject"] as const)("a firewall that %ss connections to t
     cluster.advance(500);
     expect(cluster.leader()).toBe(3 - leader);
   });
+});
+
+/** Server 3 has led, and all three have its first write. */
+function withData(): PeerCluster {
+  const cluster = servingCluster(3);
+  write(cluster, 3, "/first");
+  return cluster;
+}
+
+test("a restarted voter joins its leader within a second although the other follower is frozen", () => {
+  const cluster = withData();
+  cluster.kill(1);
+  cluster.mute(2);
+  cluster.start(1);
+  cluster.until(() => serving(cluster, 1), 1000);
+  expect(cluster.peer(3).currentEpoch).toBe(1);
+});
+
+test("a winner that pauses until its follower has stopped dialling serves within a second", () => {
+  const cluster = withData();
+  cluster.kill(1, 2, 3);
+  cluster.start(1, 2);
+  cluster.stall(2, 1500, () => {}, 100);
+  expect(JSON.stringify(cluster.events)).toContain("cannot connect to leader 2");
+  cluster.until(() => serving(cluster, 1, 2), 1000);
 });
