@@ -1,8 +1,10 @@
 import { isMainThread } from "node:worker_threads";
+import { runAllOrders } from "./all-orders/all-orders-command.ts";
 import { runAvailabilitySeeds } from "./availability/comparison.ts";
 import { KNOWN_BUGS, type KnownBug } from "./bugs/planted-bugs.ts";
 import { updateSeeds } from "./bugs/update-seeds.ts";
 import { runMatrix } from "./damage/matrix-command.ts";
+import { runEveryStep } from "./every-step/every-step-command.ts";
 import { runJoiningSeeds } from "./joining/join-command.ts";
 import { runOperatorSeeds } from "./operator/operator-run.ts";
 import { runRecoveryMatrix } from "./recovery/recovery-command.ts";
@@ -116,6 +118,9 @@ async function main(): Promise<number> {
   if (values.updateSeeds)
     return (await updateSeeds(selectedBugs(), process.cwd(), console.log)) === 0 ? 0 : 1;
   if (values.recovery) return await runRecoveryMatrix(matrixOptions(), recoverySelection());
+  if (values.everyStep) return await runEveryStep(matrixOptions(), recoverySelection());
+  if (values.allOrders)
+    return runAllOrders(values.bounds, values.case, values.bug === undefined ? undefined : selectedBugs()[0]);
   const runSeeds =
     (values.selfJoin && runJoiningSeeds) ??
     (values.operator && runOperatorSeeds) ??

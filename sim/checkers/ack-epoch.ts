@@ -9,11 +9,13 @@ import { show } from "../observe/txn-history.ts";
  */
 export class AckEpoch implements Checker {
   readonly name = "ack-epoch";
-  readonly kinds = ["sent"] as const;
+  readonly kinds = ["sent", "emptied"] as const;
   readonly #offered = new Map<number, number>();
   readonly #counted = new Set<string>();
 
   see(seen: Observation, facts: Facts): string | undefined {
+    if (seen.kind === "emptied")
+      for (const key of this.#counted) if (key.startsWith(`${seen.server}/`)) this.#counted.delete(key);
     if (seen.kind !== "sent") return undefined;
     const { link, packet } = seen;
     if (packet.type === PacketType.LEADERINFO) {

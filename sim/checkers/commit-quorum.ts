@@ -1,4 +1,4 @@
-import { epochOf } from "../../src/protocol/zxid.ts";
+import { epochOf, type Zxid } from "../../src/protocol/zxid.ts";
 import { quorumRuleIn } from "../observe/membership-txn.ts";
 import type { Checker, Facts, Observation } from "../observe/observation.ts";
 import { show } from "../observe/txn-history.ts";
@@ -10,9 +10,12 @@ import { show } from "../observe/txn-history.ts";
  */
 export class CommitQuorum implements Checker {
   readonly name = "commit-quorum";
-  readonly kinds = ["committed"] as const;
+  readonly kinds = ["committed", "emptied"] as const;
+  /** The last txn of each disk that was lost. Its ACKs may still have been on their way. */
+  readonly #lost = new Map<number, Zxid>();
 
   see(seen: Observation, facts: Facts): string | undefined {
+    if (seen.kind === "emptied") this.#lost.set(seen.server, facts.durable(seen.server).lastZxid);
     if (seen.kind !== "committed") return undefined;
     let { rule } = facts;
     for (const { zxid, bytes } of seen.txns) {
@@ -20,6 +23,8 @@ export class CommitQuorum implements Checker {
       for (const needed of next === rule ? [rule] : [rule, next]) {
         const holders = needed.voters.filter((server) => {
           const disk = facts.durable(server);
+          const lost = this.#lost.get(server);
+          if (lost !== undefined && epochOf(lost) === epochOf(zxid) && lost >= zxid) return true;
           return disk.has(zxid) && (disk.current ?? 0) >= epochOf(zxid);
         });
         if (needed.isQuorum(holders)) continue;

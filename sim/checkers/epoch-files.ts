@@ -5,11 +5,13 @@ import { show } from "../observe/txn-history.ts";
 /** S10, S11: stored epochs never decrease, and neither currentEpoch nor any record's epoch exceeds acceptedEpoch. */
 export class EpochFilesChecker implements Checker {
   readonly name = "epoch-files";
-  readonly kinds = ["durable", "started"] as const;
+  readonly kinds = ["durable", "started", "emptied"] as const;
   readonly #accepted = new Map<number, number>();
   readonly #current = new Map<number, number>();
 
   see(seen: Observation, facts: Facts): string | undefined {
+    if (seen.kind === "emptied")
+      for (const epochs of [this.#accepted, this.#current]) epochs.delete(seen.server);
     if (seen.kind !== "durable" && seen.kind !== "started") return undefined;
     const { server } = seen;
     const { accepted = 0, current = 0, lastZxid } = facts.durable(server);

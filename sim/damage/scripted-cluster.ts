@@ -1,5 +1,6 @@
 import type { Rng } from "../../src/base/ports.ts";
 import { createPrng } from "../../src/base/prng.ts";
+import type { PeerInput } from "../../src/core/zab/peer-io.ts";
 import { allCheckers } from "../checkers/all-checkers.ts";
 import type { Checker } from "../observe/observation.ts";
 import { hookPeers } from "../observe/peer-hooks.ts";
@@ -47,6 +48,8 @@ export class ScriptedCluster {
   readonly network: VirtualNetwork;
   /** The servers are initially stopped. */
   readonly members: readonly VirtualMember[];
+  /** Called after each input to any member, unless a bug is planted. */
+  onStep: ((input: PeerInput) => void) | undefined;
   #clients = 0;
 
   /** Runs a script on a new cluster. */
@@ -58,7 +61,10 @@ export class ScriptedCluster {
     const unpatch = options.bug?.patch?.();
     const unhook = hookPeers({
       hasPlantedBug: options.bug !== undefined,
-      stepped: () => cluster.world.checkLeases(options.hasSeveralEnsembles ? [] : cluster.members),
+      stepped(input) {
+        cluster.world.checkLeases(options.hasSeveralEnsembles ? [] : cluster.members);
+        cluster.onStep?.(input);
+      },
       created(peer) {
         cluster.members[peer.sid - 1]!.peer = peer;
         return options.bug?.mutate?.(peer.sid);

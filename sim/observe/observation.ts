@@ -57,6 +57,8 @@ export type Observation =
   | { readonly kind: "durable"; readonly server: number }
   /** A server process has started. */
   | { readonly kind: "started"; readonly server: number }
+  /** The disk of a stopped server is about to be replaced by an empty one. */
+  | { readonly kind: "emptied"; readonly server: number }
   /** An operator has written the configuration of a stopped server. */
   | { readonly kind: "configured"; readonly server: number }
   /** Files of a stopped server have been damaged, or an operator has put them back from a backup. */

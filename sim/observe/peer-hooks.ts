@@ -18,7 +18,7 @@ export interface PeerHooks {
   /** Called when a new state machine is first used. Returns the mutation to apply to it, if any. */
   created(peer: Peer): PeerMutation | undefined;
   /** Called after each step of any machine, unless a bug is planted. */
-  stepped?(): void;
+  stepped?(input: PeerInput): void;
 }
 
 /** The hooks of the run in progress. */
@@ -56,7 +56,7 @@ function patchPeer(): void {
       for (const injected of mutation.injected?.() ?? []) step.call(this, injected, now);
       for (const each of mutation.step?.(input, this) ?? [input]) step.call(this, each, now);
     }
-    if (current?.hasPlantedBug !== true) current?.stepped?.();
+    if (current?.hasPlantedBug !== true) current?.stepped?.(input);
   };
   Peer.prototype.takeReady = function (this: Peer): PeerReady {
     const ready = takeReady.call(this);

@@ -57,6 +57,9 @@ interface SimOptions {
   readonly outcomes?: true;
   readonly matrix?: true;
   readonly recovery?: true;
+  readonly everyStep?: true;
+  readonly allOrders?: true;
+  readonly bounds: string;
   readonly case?: string;
   readonly only?: string;
   readonly every: string;
@@ -103,13 +106,20 @@ export const values: SimOptions = new Command("npm run sim --")
     "--recovery",
     "all combinations of wiped, copied, older, damaged and absent members; --seed varies ids and timing",
   )
+  .option("--every-step", "a fault after each step of an election, a sync, a transfer and a change of epoch")
+  .option("--all-orders", "searches every order of events on three state machines, within --bounds")
+  .option(
+    "--bounds <list>",
+    "changes the bounds of --all-orders, such as writes=1,timeouts=1,states=2000000",
+    "",
+  )
   .option(
     "--case <case>",
     `one case with a readable trace: 0 to ${MATRIX_CASES - 1} for --matrix, or a name such as ` +
-      "torn,lagging,wiped/late for --recovery",
+      "torn,lagging,wiped/late for --recovery and 3/election/lagging/kill/2/late/7 for --every-step, or a trace of --all-orders",
   )
-  .option("--only <regex>", "only the cases of --recovery whose names match")
-  .option("--every <n>", "only every nth case of --recovery", "1")
+  .option("--only <regex>", "only the cases of --recovery or --every-step whose names match")
+  .option("--every <n>", "only every nth case of --recovery or --every-step", "1")
   .option(
     "--self-join",
     "servers with member.seeds create an ensemble, grow, shrink and lose disks; with --seed or --seeds",
@@ -166,12 +176,12 @@ export function matrixCase(): number | undefined {
   throw new Error(`--case ${values.case} must be a whole number from 0 to ${MATRIX_CASES - 1}`);
 }
 
-/** The cases of `--recovery` to run. */
+/** The cases of `--recovery` or `--every-step` to run. */
 export function recoverySelection(): Selection {
   return { name: values.case, only: new RegExp(values.only ?? ""), every: number("every") };
 }
 
-/** The options that apply to `--matrix` and `--recovery`. */
+/** The options that apply to `--matrix`, `--recovery` and `--every-step`. */
 export function matrixOptions(): ScriptedClusterOptions {
   return {
     seed: values.seed === undefined ? 1 : number("seed"),

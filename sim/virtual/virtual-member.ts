@@ -275,9 +275,16 @@ export class VirtualMember {
     this.#options.world.useDisk(this.sid, this.#disk);
   }
 
-  /** Cuts the power, and replaces the disk by one that holds only the initial zoo.cfg. */
+  /** Cuts the power, and empties the disk. */
   loseDisk(): void {
     this.powerFailed("lost");
+    this.emptyDisk();
+  }
+
+  /** Kills the process, and replaces the disk by one that holds only the initial zoo.cfg. */
+  emptyDisk(): void {
+    this.kill();
+    this.#options.world.see({ kind: "emptied", server: this.sid });
     this.#disk = this.#newDisk();
     this.#write(this.#options.config!);
     this.#options.world.useDisk(this.sid, this.#disk);
