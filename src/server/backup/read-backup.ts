@@ -47,7 +47,12 @@ export async function readBackup(
     if (bytes > bytesMax) {
       throw new BackupError(413, `The snapshot is larger than admin.restore.maxBytes (${bytesMax} bytes)`);
     }
-    decoder.push(chunk);
+    try {
+      decoder.push(chunk);
+    } catch (error) {
+      if (error !== decoder.excess) throw error;
+      throw new JuteError(`${(error as Error).message}. If it has so large a value, raise jute.maxbuffer`);
+    }
     const growth = Math.max(0, database.tree.memory().reservedBytes - claimedBytes);
     claimedBytes += growth;
     claim?.grow(growth);

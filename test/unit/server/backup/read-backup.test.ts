@@ -46,6 +46,13 @@ function snapshot(...during: TxnBody[]): Uint8Array {
 const read = (bytes: Uint8Array, into = newDatabase()) =>
   readBackup(Readable.from([bytes]), into, { fieldBytesMax: 1024, bytesMax: 4096 });
 
+test("a value above the server's limit names the option", async () => {
+  // The header, no sessions, no ACLs, the empty path of the root, and the length of its data.
+  const start = Buffer.concat([snapshot().subarray(0, 16), Buffer.alloc(16)]);
+  start.writeInt32BE(200_000_000, 28);
+  await expect(read(start)).rejects.toThrow("raise jute.maxbuffer");
+});
+
 test("a flipped bit in any byte is detected", async () => {
   const bytes = snapshot();
   expect(await read(bytes)).toEqual({ bytes: bytes.length, warnings: [] });
