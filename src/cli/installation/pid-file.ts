@@ -1,3 +1,4 @@
+import { execFileSync } from "node:child_process";
 import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { firstLine } from "../../base/decode-text.ts";
@@ -7,6 +8,17 @@ import { NO_DATA_DIR } from "../../config/resolve/resolve-config.ts";
 import { makeDirectory } from "../../storage/node-directory.ts";
 import type { ScriptEnvironment } from "./script-environment.ts";
 import { dataDirectoriesOf } from "./static-config.ts";
+
+/** The arguments that only a server has. The name of a library, as in Kafka's class path, is not among them. */
+const SERVER_ARGUMENTS = [
+  /(^|[ .])(QuorumPeerMain|ZooKeeperServerMain)( |$)/,
+  // Apache's script passes this to a main class of any name.
+  / -Dzookeeper\.log\.file=zookeeper-\S*-server-/,
+  /(^|[ /\\])(zk-server\.js|zkServer(\.sh)?)( --config .+)? start-foreground( |$)/,
+  /(^|[ /\\])menagerie(\.js)? server(?! (start|stop|restart|status|version|print-cmd)( |$))( |$)/,
+];
+/** `PF_KTHREAD` among the flags in `/proc/PID/stat`. */
+const KERNEL_THREAD = 0x20_0000;
 
 /**
  * `ZOOPIDFILE`, or `zookeeper_server.pid` in the data directory. Throws `ConfigError` when there is no data directory.
@@ -56,10 +68,25 @@ export function isAlive(pid: number): boolean {
  */
 export function isZooKeeper(pid: number): boolean {
   if (!isAlive(pid)) return false;
-  const commandLine = procFile(pid, "cmdline");
-  return (
-    commandLine === undefined || commandLine === "" || /zookeeper|zk-server|menagerie/i.test(commandLine)
-  );
+  const commandLine = (procFile(pid, "cmdline") ?? commandLineByPs(pid))?.replaceAll("\0", " ").trim();
+  if (commandLine) return SERVER_ARGUMENTS.some((pattern) => pattern.test(commandLine));
+  // A server has no command line while it starts or exits, and a thread of the kernel never has one.
+  const flags = procFile(pid, "stat")
+    ?.replace(/^.*\) /s, "")
+    .split(" ")[6];
+  return (Number(flags) & KERNEL_THREAD) === 0;
+}
+
+function commandLineByPs(pid: number): string | undefined {
+  if (process.platform === "win32") return undefined;
+  try {
+    return execFileSync("ps", ["-ww", "-o", "command=", "-p", String(pid)], {
+      encoding: "utf8",
+      stdio: "pipe",
+    });
+  } catch {
+    return undefined;
+  }
 }
 
 function procFile(pid: number, name: "stat" | "cmdline"): string | undefined {

@@ -143,7 +143,7 @@ test.each([
 
 test("stop succeeds although the pid file stays", async () => {
   const host = installation("", { [PID_FILE]: String(FIRST_PID) });
-  fakeProcesses({ [FIRST_PID]: "menagerie" });
+  fakeProcesses({ [FIRST_PID]: "menagerie server" });
   replace(fs, "rmSync", () => {
     throw systemError("EROFS");
   });

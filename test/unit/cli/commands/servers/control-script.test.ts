@@ -143,7 +143,7 @@ describe("start", () => {
   });
 
   test("refuses while the recorded server runs", async () => {
-    const host = withPidOf("node zk-server.js");
+    const host = withPidOf(`node zk-server.js ${SERVER_MAIN} zoo.cfg`);
     expect(await host.run("start")).toMatchObject({
       code: 1,
       out: expect.stringContaining(`already running as process ${OLD_PID}.`),
@@ -225,7 +225,7 @@ describe("stop", () => {
   });
 
   test("gives up after a minute, and keeps the pid file", async () => {
-    const host = withPidOf("menagerie");
+    const host = withPidOf("menagerie server");
     let waitedMs = 0;
     replace(process, "kill", () => true);
     replace(timers, "setTimeout", async (ms: number) => (waitedMs += ms));
@@ -248,7 +248,7 @@ test.each<[string | Error, string, number, RegExp]>([
   ["", "vim", 1, /probably not running/],
   [
     systemError("ECONNREFUSED"),
-    "menagerie",
+    "menagerie server",
     1,
     /false\.\nProcess \d+ is running, but zk\.invalid:7 is not open/,
   ],
@@ -301,6 +301,16 @@ test.each([
   ["", "R", true],
   ["", "Z", false],
   ["node\0app.js", "S", false],
+  ["java\0-cp\0/opt/kafka/libs/zookeeper-3.8.4.jar\0kafka.Kafka\0", "S", false],
+  ["java\0-Dzookeeper.log.file=zookeeper-ann-cli-zk.log\0org.apache.zookeeper.ZooKeeperMain\0", "S", false],
+  ["java\0-Dzookeeper.log.file=zookeeper-ann-server-zk.log\0com.example.Main\0", "S", true],
+  ["tail\0-f\0/var/log/zookeeper/zookeeper.log\0", "S", false],
+  ["node\0/usr/bin/menagerie\0proxy\0--server\0zk1\0", "S", false],
+  ["node\0/usr/bin/menagerie\0server\0status\0", "S", false],
+  ["node\0/opt/dist/bin/zk-server.js\0stop\0", "S", false],
+  ["node\0/opt/dist/bin/menagerie.js\0server\0conf/zoo.cfg\0", "S", true],
+  ["node\0/usr/bin/zkServer\0--config\0/etc/zk\0start-foreground\0", "S", true],
+  ["", "S 2 0 0 0 -1 2129984", false],
 ])("%j in state %s is a server: %s", (line, state, expected) => {
   fakeProcesses({ [OLD_PID]: line }, state);
   expect([isZooKeeper(OLD_PID), isZooKeeper(FIRST_PID)]).toEqual([expected, false]);
