@@ -11,6 +11,14 @@ const RETRY_MS = 1_000;
 /** Each failed proof costs the ensemble a session, so the pause between them doubles up to this. */
 const RETRY_MS_MAX = 60_000;
 
+/** Is told what the tests of unconfirmed addresses have shown. */
+export interface TestObserver {
+  /** The address serves, and cannot be tested, because no known member does. */
+  untestable(member: ServerAddress): void;
+  /** The address has rejected a session of a known member. */
+  disproved(member: ServerAddress): void;
+}
+
 /**
  * Decides which listed addresses the proxy may use. A name such as `localhost` or `zk1` can mean another machine to the
  * proxy than to the servers, and two ensembles can have the same configuration. An address therefore counts only if it
@@ -21,6 +29,7 @@ export class ConfirmedMembers {
   readonly #options: ConnectOptions;
   readonly #log: Log;
   readonly #changed: (members: readonly ServerAddress[]) => void;
+  readonly #observer: TestObserver | undefined;
   #confirmed: readonly ServerAddress[] = [];
   #listing = new AbortController();
 
@@ -29,7 +38,9 @@ export class ConfirmedMembers {
     options: ConnectOptions,
     log: Log,
     changed: (members: readonly ServerAddress[]) => void,
+    observer?: TestObserver,
   ) {
+    this.#observer = observer;
     this.#provided = provided;
     this.#options = options;
     this.#log = log;
@@ -86,6 +97,10 @@ export class ConfirmedMembers {
     };
     for (let pauseMs = RETRY_MS; !signal.aborted; await pause(pauseMs)) {
       if (!(await this.#isServing(member))) continue;
+      if (this.#observer !== undefined && !(await this.#isAnyServing())) {
+        if (!signal.aborted) this.#observer.untestable(member);
+        continue;
+      }
       try {
         const handOver = (upgrades: boolean) =>
           this.#handOverSession([...known].join(), server, upgrades, signal);
@@ -99,11 +114,19 @@ export class ConfirmedMembers {
           error instanceof SessionExpiredError
             ? "it does not know this ensemble's sessions. It belongs to another ensemble, or local sessions cannot be upgraded"
             : (error as Error).message;
+        if (error instanceof SessionExpiredError && !signal.aborted) this.#observer?.disproved(member);
         if (pauseMs === RETRY_MS && !signal.aborted)
           this.#log.warn({ server }, `a listed server is not used: ${reason}. Name the members in --server`);
         pauseMs = Math.min(2 * pauseMs, RETRY_MS_MAX);
       }
     }
+  }
+
+  #isAnyServing(): Promise<boolean> {
+    const checks = [...this.#provided, ...this.#confirmed].map(
+      async (member) => (await this.#isServing(member)) || Promise.reject(),
+    );
+    return Promise.any(checks).catch(() => false);
   }
 
   async #isServing({ host, port }: ServerAddress): Promise<boolean> {
