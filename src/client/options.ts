@@ -44,7 +44,7 @@ export const TLS = options({
   pfx: bytes,
   /**
    * A key store (JKS, PKCS#12 or PEM), instead of `cert` and `key`. If it has several keys, the first one with a valid
-   * certificate is used. `passphrase` opens it.
+   * certificate for a client is used. `passphrase` opens it.
    */
   keyStore: bytes,
   /** A trust store (JKS, PKCS#12 or PEM). Its certificates are trusted in addition to `ca`. */
@@ -63,7 +63,10 @@ export const TLS = options({
   server: oneOf("verified", "nameOrAddress", "anyName", "unverified").default("verified"),
   /** Revocation lists (PEM or DER), one for each CA. A server whose certificate is listed is rejected. */
   crl: pem,
-  /** A file with `ca`. Each file is read for every connection, unless such contents are given in any form. */
+  /**
+   * A file with `ca`. Each file may have any format that a server reads. It is read for every connection, unless such
+   * contents are given in any form.
+   */
   caFile: fileName,
   /** A file with `cert`. */
   certFile: fileName,

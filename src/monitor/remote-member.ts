@@ -8,6 +8,7 @@ import {
   formatAddress,
   type ServerAddress,
 } from "../client/index.ts";
+import type { TlsConnectionOptions } from "../transport/dialling/dial-options.ts";
 import { queryOverTls, sendFourLetterWord } from "../transport/dialling/four-letter-client.ts";
 import { MONITOR_LIMITS } from "./limits.ts";
 import { type Member, NoEndpointError } from "./member.ts";
@@ -69,13 +70,20 @@ export async function currentIdentity(
 
 /** Those TLS options of a client that a call of an AdminServer can use. */
 export async function pemIdentity(
-  tls: Partial<Record<"ca" | "cert" | "key", unknown>> | undefined,
+  given: ConnectOptions["tls"] | TlsConnectionOptions,
 ): Promise<Omit<AdminIdentity, "authorization">> {
+  const tls = given && (await withOpenedFiles(given as TlsConnectionOptions));
   const pem = (value: unknown) => (typeof value === "string" ? value : undefined);
   const identity = { ca: pem(tls?.ca), cert: pem(tls?.cert), key: pem(tls?.key) };
   if (identity.ca === undefined) return identity;
   const { certificatesIn, lacksRoot } = await import("../transport/dialling/runtime-anchors.ts");
   return lacksRoot(certificatesIn(identity.ca)) ? { ...identity, allowPartialTrustChain: true } : identity;
+}
+
+/** If the files cannot be used, nothing is trusted, so that the call fails. */
+async function withOpenedFiles(tls: TlsConnectionOptions): Promise<TlsConnectionOptions> {
+  const { withNamedFiles } = await import("../transport/dialling/named-files.ts");
+  return withNamedFiles(tls).catch(() => ({ ca: "\n" }));
 }
 
 /** Runs `use` in a session of its own. `deadlineMs` limits connecting, and each request. */

@@ -18,7 +18,7 @@ import { listenForClients } from "../../transport/client-port/client-listener.ts
 import { dial } from "../../transport/dialling/dialer.ts";
 import { cannotListen } from "../../transport/sockets/listen.ts";
 import { CliError, CliExit } from "../frame/cli-error.ts";
-import { connectOptionsOf, serverOf } from "../frame/connection.ts";
+import { connectOptionsOf, requireUsableTls, serverOf } from "../frame/connection.ts";
 import type { Invocation } from "../frame/definition.ts";
 import type { ProxyFlags } from "../frame/proxy-flags.ts";
 import type { Variables } from "../installation/script-environment.ts";
@@ -202,6 +202,7 @@ async function credentialsOf(
   }
   const read = { tls, sasl, auth };
   if (tls === undefined) return read;
+  await requireUsableTls(read);
   const { clientTlsOf } = await import("../../transport/dialling/dialer-tls.ts");
   await clientTlsOf(dialOptions(tls, (message) => log.warn({}, message))).catch(({ message }: Error) => {
     throw unusable(`the TLS options cannot be used: ${message}`);

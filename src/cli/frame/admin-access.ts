@@ -7,7 +7,7 @@ import { pemIdentity, saslIdentity } from "../../monitor/remote-member.ts";
 import { isOwnHost } from "../../transport/sockets/own-host.ts";
 import type { Variables } from "../installation/script-environment.ts";
 import { CliError } from "./cli-error.ts";
-import { credentialsOf, pemOf, serverOf, transportOptionsOf } from "./connection.ts";
+import { credentialsOf, requireUsableTls, serverOf, tlsFilesOf, transportOptionsOf } from "./connection.ts";
 import type { AdminFlags } from "./flags.ts";
 import { addressesOf } from "./members.ts";
 
@@ -24,13 +24,14 @@ export interface AdminAccess {
 
 /** Resolves `ADMIN_FLAGS`: the AdminServers of `--admin`, or else those that the servers report. @throws CliError */
 export async function adminAccessOf(flags: AdminFlags, variables: Variables): Promise<AdminAccess> {
-  const pem = await pemIdentity(pemOf(flags, variables));
+  const client = transportOptionsOf(flags, variables);
+  await requireUsableTls(client);
+  const pem = await pemIdentity(client.tls);
   const auth = credentialsOf(flags, variables).at(-1);
   const withoutPassword = pem.cert === undefined ? "ip" : "x509";
   const authorization =
     auth === undefined ? withoutPassword : `Basic ${Buffer.from(auth).toString("base64")}`;
   const identity = { authorization, ...pem };
-  const client = transportOptionsOf(flags, variables);
   const urls = await urlsOf(flags, variables, client);
   const sasl = auth === undefined ? saslIdentity(client.sasl) : {};
   // An address or a certificate may have rights that the SASL user lacks.
@@ -75,9 +76,9 @@ export async function releasedDefaultAdmin(
   variables: Variables,
 ): Promise<string | undefined> {
   if ((flags.admin ?? flags.server) !== undefined || variables.MENAGERIE_SERVER) return undefined;
-  const pem = pemOf(flags, variables);
-  const url = `${pem === undefined ? "http" : "https"}://127.0.0.1:${DEFAULT_PORT}/commands`;
-  const identity = await pemIdentity(pem);
+  const tls = tlsFilesOf(flags, variables);
+  const url = `${tls === undefined ? "http" : "https"}://127.0.0.1:${DEFAULT_PORT}/commands`;
+  const identity = await pemIdentity(tls);
   const response = await fetchCommand(new URL(`${url}/ruok`), {
     timeoutMs: PROBE_TIMEOUT_MS,
     identity,

@@ -1,4 +1,5 @@
 import { decodeText } from "../../base/decode-text.ts";
+import { dialOptions } from "../../client/connect.ts";
 import type { ConnectOptions, TlsOptions } from "../../client/options.ts";
 import type { Variables } from "../installation/script-environment.ts";
 import { clientProperties } from "../session/client-properties.ts";
@@ -27,32 +28,45 @@ export function transportOptionsOf(flags: ConnectionFlags, variables: Variables)
 function readTransportOptions(flags: ConnectionFlags, variables: Variables): ConnectOptions {
   const name = flags.clientConfiguration ?? (variables.MENAGERIE_CLIENT_CONFIGURATION || undefined);
   const file = name === undefined ? undefined : { name, bytes: readFile(name, "--client-configuration") };
-  const pem = pemOf(flags, variables);
+  const files = tlsFilesOf(flags, variables);
   const options = clientProperties(file, `${variables.CLIENT_JVMFLAGS ?? ""} ${variables.JVMFLAGS ?? ""}`);
-  return pem === undefined ? options : { ...options, tls: { ...options.tls, ...pem } };
+  return files === undefined ? options : { ...options, tls: { ...options.tls, ...files } };
 }
 
-/** The contents of the TLS flags' files, or undefined if none of those flags asks for TLS. @throws CliError */
-export function pemOf(
-  flags: ConnectionFlags,
-  variables: Variables,
-): (TlsOptions & { ca?: string; cert?: string; key?: string }) | undefined {
+/** The TLS flags' files with their names, or undefined if none of those flags asks for TLS. @throws CliError */
+export function tlsFilesOf(flags: ConnectionFlags, variables: Variables): TlsOptions | undefined {
   const ca = flags.ca ?? (variables.MENAGERIE_CA || undefined);
   const cert = flags.cert ?? (variables.MENAGERIE_CERT || undefined);
   const key = flags.key ?? (variables.MENAGERIE_KEY || cert);
   if (key && !cert) throw new CliError("--key needs --cert");
   if (!ca && !cert && !flags.tls && !isTlsOn(variables.MENAGERIE_TLS)) return undefined;
-  const text = (name: string, flag: string) => decodeText(readFile(name, flag));
-  const trusted = ca ? { ca: text(ca, "--ca") } : {};
+  const trusted = ca ? { caFile: ca, ca: readFile(ca, "--ca") } : {};
   if (!cert) return trusted;
-  const own = { cert: text(cert, "--cert"), key: text(key || cert, "--key") };
-  // The client would take this for a failed connection, and keep trying.
-  if (!own.key.includes("PRIVATE KEY"))
-    throw new CliError(
-      `${key || cert} has no PEM private key: name one with --key`,
-      CliExit.badConfiguration,
-    );
+  const keyFile = key || cert;
+  const own = { certFile: cert, cert: readFile(cert, "--cert"), keyFile, key: readFile(keyFile, "--key") };
+  if (own.key.length === 0)
+    throw new CliError(`${keyFile} has no PEM private key: it is empty`, CliExit.badConfiguration);
   return { ...trusted, ...own };
+}
+
+/**
+ * Checks the files of the TLS flags before the first connection. The client would take an unusable file for a failed
+ * connection, and keep trying.
+ * @throws CliError with the name of the file and the cause
+ */
+export async function requireUsableTls({ tls }: ConnectOptions): Promise<void> {
+  if (tls?.caFile === undefined && tls?.certFile === undefined) return;
+  const { withNamedFiles } = await import("../../transport/dialling/named-files.ts");
+  await withNamedFiles(dialOptions(tls)).catch(({ message }: Error) => {
+    throw new CliError(message + adviceFor(message), CliExit.badConfiguration);
+  });
+}
+
+function adviceFor(problem: string): string {
+  if (problem.endsWith("no private key in it")) return ". Name the key with --key";
+  return /: [^/]*password[^/]*$/.test(problem)
+    ? ". The flag takes no password: decrypt the file, or name it as a store in --client-configuration"
+    : "";
 }
 
 /** A misspelt value is an error, because it must not turn encryption off. */

@@ -35,9 +35,9 @@ export const SERVER_FLAGS: readonly FlagDefinition[] = [
     parse: nonEmpty,
   },
   { syntax: "--tls", description: "use TLS; implied by --ca and --cert (default: $MENAGERIE_TLS)" },
-  pemFlag("--ca", "the PEM certificates to trust (default: $MENAGERIE_CA, or the system's)"),
-  pemFlag("--cert", "your PEM certificate (default: $MENAGERIE_CERT)"),
-  pemFlag("--key", "your PEM key (default: $MENAGERIE_KEY, or the file of --cert)"),
+  pemFlag("--ca", "the certificates to trust (default: $MENAGERIE_CA, or the system's)"),
+  pemFlag("--cert", "your certificate (default: $MENAGERIE_CERT)"),
+  pemFlag("--key", "your key (default: $MENAGERIE_KEY, or the file of --cert)"),
   {
     syntax: "--client-configuration <file>",
     description: "client properties, for key stores and SASL (default: $MENAGERIE_CLIENT_CONFIGURATION)",

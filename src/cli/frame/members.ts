@@ -10,7 +10,7 @@ import { fileProblem } from "../installation/file-problems.ts";
 import type { Variables } from "../installation/script-environment.ts";
 import type { Output } from "../print/output.ts";
 import { CliError } from "./cli-error.ts";
-import { connectOptionsOf, serverOf, transportOptionsOf } from "./connection.ts";
+import { connectOptionsOf, requireUsableTls, serverOf, transportOptionsOf } from "./connection.ts";
 import type { AdminFlags } from "./flags.ts";
 
 /** The servers of a connect string, without its chroot. @throws CliError */
@@ -45,6 +45,7 @@ export async function adminListOf(
   try {
     const servers = addressesOf(connectString);
     const client = transportOptionsOf(flags, variables);
+    await requireUsableTls(client);
     const entries = servers.map(async (server) => {
       const found = await discoverAdmin(server, client);
       if (found.url !== undefined) return found.url;
@@ -109,6 +110,7 @@ export async function namedServers(
   const admin = await adminListOf(servers, options, variables);
   try {
     const client = (logsIn ? connectOptionsOf : transportOptionsOf)(options, variables);
+    await requireUsableTls(client);
     const scheme = client.tls === undefined ? "http" : "https";
     const entries = admin?.replace(/(?<=^|,) *([^,/]+:\d+) *(?=,|$)/g, `${scheme}://$1`);
     // A connect string that is copied from an application may end with a chroot, which does not matter here.

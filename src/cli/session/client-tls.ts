@@ -20,8 +20,12 @@ export function tlsOptions(provided: ProvidedProperties, ignored: (what: string)
   const own = storeOf(provided, `${SSL}client.keyStore`) ?? storeOf(provided, `${SSL}keyStore`);
   const verified = provided.is(`${SSL}allowReverseDnsLookup`, true) ? "nameOrAddress" : "verified";
   return {
-    ...(trusted && { trustStore: trusted.bytes, trustStorePassphrase: trusted.password }),
-    ...(own && { keyStore: own.bytes, passphrase: own.password }),
+    ...(trusted && {
+      trustStore: trusted.bytes,
+      trustStoreFile: trusted.file,
+      trustStorePassphrase: trusted.password,
+    }),
+    ...(own && { keyStore: own.bytes, keyStoreFile: own.file, passphrase: own.password }),
     ...(crl && { crl }),
     ...negotiation(provided, ignored),
     server: provided.is(`${SSL}hostnameVerification`, false) ? "anyName" : verified,
@@ -51,7 +55,7 @@ function negotiation(provided: ProvidedProperties, ignored: (what: string) => vo
 function storeOf(
   provided: ProvidedProperties,
   name: string,
-): { bytes: Buffer; password: string | undefined } | undefined {
+): { file: string; bytes: Buffer; password: string | undefined } | undefined {
   const file = provided.get(`${name}.location`);
   if (file === undefined) return undefined;
   // The format is detected from the contents. This only rejects unsupported types early.
@@ -65,6 +69,7 @@ function storeOf(
   const bytes = fileOf(provided, `${name}.location`)!;
   const passwordFile = fileOf(provided, `${name}.passwordPath`);
   return {
+    file,
     bytes,
     password: passwordFile ? decodeText(passwordFile).trim() : provided.get(`${name}.password`),
   };

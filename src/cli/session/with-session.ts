@@ -3,7 +3,7 @@ import type { ConnectOptions } from "../../client/options.ts";
 import { RENEWED_DEADLINES } from "../../client/renewed-deadlines.ts";
 import { printableData } from "../../tools/printable.ts";
 import { CliExit } from "../frame/cli-error.ts";
-import { connectOptionsOf, serverOf } from "../frame/connection.ts";
+import { connectOptionsOf, requireUsableTls, serverOf } from "../frame/connection.ts";
 import type { Invocation } from "../frame/definition.ts";
 import type { ConnectionFlags, SessionFlags } from "../frame/flags.ts";
 import { plainConsole } from "../print/output.ts";
@@ -52,6 +52,7 @@ export async function withConnection<T>(
     ...connectOptionsOf(flags, variables),
     ...options,
   };
+  await requireUsableTls(all);
   const open: OpenClient = (servers, log) => connectLazily(servers, { ...all, log });
   const warn = (text: string): void =>
     output?.err(`${flags.json ? jsonLine({ type: "note", text }) : `Warning: ${printableData(text)}`}\n`);

@@ -1,4 +1,4 @@
-import { connectOptionsOf } from "../frame/connection.ts";
+import { connectOptionsOf, requireUsableTls } from "../frame/connection.ts";
 import type { Invocation } from "../frame/definition.ts";
 import type { ConnectionFlags } from "../frame/flags.ts";
 import { type LongOptionTable, takeLongOptions } from "./parsing/long-options.ts";
@@ -13,7 +13,7 @@ const SHARED_FLAGS: LongOptionTable = {
 };
 
 /** `menagerie cli`: the shell, with the flags and variables for servers, TLS and credentials that all commands share. */
-export function shellCommand({
+export async function shellCommand({
   args,
   variables,
 }: Pick<Invocation<object>, "args" | "variables">): Promise<number> {
@@ -33,5 +33,6 @@ export function shellCommand({
     ...(properties ? ["-client-configuration", properties] : []),
   ];
   const { tls, auth } = connectOptionsOf(flags, { ...others, CLIENT_JVMFLAGS: "", JVMFLAGS: "" });
+  await requireUsableTls({ tls });
   return runZkCli([...defaults, ...rest], variables, undefined, { tls, auth });
 }

@@ -3,7 +3,7 @@ import type { Config } from "../../config/config.ts";
 import { createNodeDisk } from "../../storage/node-disk.ts";
 import { chainRejection, type Trust } from "../../transport/tls/chain-validation.ts";
 import { pemBlocks } from "../../transport/tls/stores/pem.ts";
-import { readStores } from "../../transport/tls/stores/read-store.ts";
+import { readStoresForRoles } from "../../transport/tls/stores/read-store.ts";
 import { readTlsFiles, tlsMaterialOf } from "../../transport/tls/tls-material.ts";
 import { acceptingSettings, type TlsSettings, verifiedPairs } from "../../transport/tls/tls-settings.ts";
 
@@ -13,6 +13,8 @@ export interface TrustProblem {
   readonly kind: "revocation" | "certificate" | "unusual";
   readonly message: string;
 }
+
+type Chains = Readonly<Record<"server" | "client", readonly X509Certificate[]>>;
 
 /** Examines stores that a start can load. A member's own certificate stands in for those of its peers. */
 export async function trustProblems(
@@ -28,12 +30,12 @@ export async function trustProblems(
   const pairs = ensemble.isDistributed && ensemble.hasTls ? verifiedPairs(tls.quorum) : [];
   const verified = tls.quorum.clientAuth === "none" ? (["server"] as const) : (["server", "client"] as const);
   for (const [at, pair] of pairs.slice(0, verified.length).entries()) {
-    const { trust, chain } = await read(pair, "ssl.quorum.", nowMs);
+    const { trust, chains } = await read(pair, "ssl.quorum.", nowMs);
     const roles = pairs.length === 1 ? verified : [verified[at]!];
     const problem =
       trust &&
       (listProblem(trust, "ssl.quorum.", "its peers", nowMs) ??
-        chainProblem(chain, trust, roles, peerCount, nowMs));
+        chainProblem(chains, trust, roles, peerCount, nowMs));
     const isAlone = ensemble.membership?.servers.length === 1;
     problems.push(problem && isAlone ? { ...problem, kind: "unusual" } : problem);
   }
@@ -44,12 +46,13 @@ async function read(
   settings: TlsSettings,
   prefix: string,
   nowMs: number,
-): Promise<{ trust: Trust | undefined; chain: X509Certificate[] }> {
-  if (settings.keyStoreLocation === null) return { trust: undefined, chain: [] };
+): Promise<{ trust: Trust | undefined; chains: Chains }> {
+  if (settings.keyStoreLocation === null) return { trust: undefined, chains: { server: [], client: [] } };
   const files = await readTlsFiles(settings, (path) => createNodeDisk().readFile(path));
-  const { cert = "" } = await readStores(files, nowMs);
+  const { server, client } = await readStoresForRoles(files, nowMs);
   const { trust } = await tlsMaterialOf(files, settings, prefix, nowMs);
-  return { trust, chain: pemBlocks(cert, "CERTIFICATE").map((pem) => new X509Certificate(pem)) };
+  const chainOf = (cert = "") => pemBlocks(cert, "CERTIFICATE").map((pem) => new X509Certificate(pem));
+  return { trust, chains: { server: chainOf(server.cert), client: chainOf(client.cert) } };
 }
 
 function listProblem(
@@ -76,7 +79,7 @@ function listProblem(
 }
 
 function chainProblem(
-  chain: readonly X509Certificate[],
+  chains: Chains,
   trust: Trust,
   roles: readonly ("server" | "client")[],
   peerCount: number,
@@ -84,7 +87,7 @@ function chainProblem(
 ): TrustProblem | undefined {
   // OpenSSL evaluates what these rules do not, and the table of differences reports weak certificates.
   const rejection = roles
-    .map((role) => chainRejection(chain, trust, { role, decrypts: false, nowMs }))
+    .map((role) => chainRejection(chains[role], trust, { role, decrypts: false, nowMs }))
     .find((each) => each !== undefined && !["UNSUPPORTED_EXTENSION", "TOO_WEAK"].includes(each.code));
   if (rejection === undefined) return undefined;
   // A trust store may have one entry for each peer, and none for this member.

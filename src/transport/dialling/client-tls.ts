@@ -33,7 +33,8 @@ export async function openClientTls(options: TlsConnectionOptions): Promise<Clie
   if (minVersion > maxVersion)
     throw new Error(`minVersion ${minVersion} is newer than maxVersion ${maxVersion}`);
   const contents = await withJavaStores(stores);
-  const lists = crl === undefined ? [] : readRevocationLists({ name: "crl", bytes: Buffer.from(crl) });
+  const name = options.crlFile ?? "crl";
+  const lists = crl === undefined ? [] : readRevocationLists({ name, bytes: Buffer.from(crl) });
   const preferences = { protocol: null, enabledProtocols: [minVersion, maxVersion], cipherSuites };
   const negotiation = negotiationOf(preferences, "", () => {});
   const named = [contents.ca || []].flat().flatMap(certificatesIn);

@@ -1,7 +1,7 @@
 import { X509Certificate } from "node:crypto";
 import tls, { type SecureContextOptions } from "node:tls";
 import { hasSigned } from "../tls/chain-validation.ts";
-import { pemBlocks } from "../tls/stores/pem.ts";
+import { CERTIFICATE_LABEL, pemBlocks } from "../tls/stores/pem.ts";
 import { readStores } from "../tls/stores/read-store.ts";
 
 /** The certificates that Bun or Deno is known to trust with these options. Neither says which one a handshake has used. */
@@ -34,7 +34,7 @@ function defaultCas(): readonly string[] {
 
 /** The intact certificates of a PEM text. */
 export function certificatesIn(pem: string | Uint8Array): X509Certificate[] {
-  return pemBlocks(Buffer.from(pem).toString(), "(?:TRUSTED |X509 )?CERTIFICATE").flatMap((block) => {
+  return pemBlocks(Buffer.from(pem).toString(), CERTIFICATE_LABEL).flatMap((block) => {
     try {
       return [new X509Certificate(block)];
     } catch {

@@ -4,6 +4,7 @@ import { clearTimeout, performance, setTimeout } from "../../base/real-time.ts";
 import { pemText } from "../tls/stores/pem.ts";
 import { type ClientTls, openClientTls } from "./client-tls.ts";
 import { TLS_FILES, type TlsConnectionOptions } from "./dial-options.ts";
+import { withNamedFiles } from "./named-files.ts";
 
 /** How long a connection waits for new contents before it uses the last good ones. */
 const WAIT_MS = 500;
@@ -75,13 +76,15 @@ class TlsSource {
   #open(contents: TlsConnectionOptions): Promise<ClientTls> {
     if (this.#latest !== undefined && isDeepStrictEqual(contents, this.#latest.contents))
       return this.#latest.opened;
-    checkComplete(contents, this.#options);
+    checkComplete(contents, this.#options, this.#good === undefined);
     if (this.#good !== undefined) checkRestrictions(contents, this.#good.options);
-    const opened = openClientTls(contents).then((tls) => {
-      if (tls.keyProblem && this.#good !== undefined && !this.#good.keyProblem)
-        throw new Error(tls.keyProblem);
-      return tls;
-    });
+    const opened = withNamedFiles(contents)
+      .then(openClientTls)
+      .then((tls) => {
+        if (tls.keyProblem && this.#good !== undefined && !this.#good.keyProblem)
+          throw new Error(tls.keyProblem);
+        return tls;
+      });
     this.#latest = { contents, opened };
     return this.#latest.opened;
   }
@@ -107,7 +110,8 @@ async function contentsOf({ load, warn: _, ...given }: TlsConnectionOptions): Pr
     const bytes = await readFile(file);
     // Without `ca`, Node.js would trust the system's CAs.
     if (bytes.length === 0) throw new Error(`${file} is empty`);
-    contents[name] = PEM_ONLY.includes(name) ? pemOf(file, bytes) : bytes;
+    contents[name] = bytes;
+    contents[`${name}File`] = file;
   }
   return contents;
 }
@@ -127,12 +131,6 @@ const REPLACED_BY: Readonly<Record<FileName, readonly FileName[]>> = {
 
 const PEM_ONLY: readonly string[] = ["ca", "cert", "key"];
 
-function pemOf(file: string, bytes: Uint8Array): string {
-  const text = pemText(bytes);
-  if (text === undefined) throw new Error(`${file} is not in the PEM format`);
-  return text;
-}
-
 /** A source that has lost a field would make the client trust the system's CAs, or revoked certificates. */
 function checkRestrictions(contents: TlsConnectionOptions, good: TlsConnectionOptions): void {
   if ((good.ca || good.trustStore) && !(contents.ca || contents.trustStore)) throw new Error("ca is missing");
@@ -141,19 +139,21 @@ function checkRestrictions(contents: TlsConnectionOptions, good: TlsConnectionOp
 
 /**
  * OpenSSL ignores empty text and some incomplete blocks, so it would accept a file that is still being written. Contents
- * that the program has given itself are left to OpenSSL.
+ * that the program has given itself are left to OpenSSL. Like a server, a client starts with the intact part of a file.
  */
-function checkComplete(contents: TlsConnectionOptions, given: TlsConnectionOptions): void {
+function checkComplete(contents: TlsConnectionOptions, given: TlsConnectionOptions, isFirst: boolean): void {
   for (const name of TLS_FILES.filter((each) => !isDeepStrictEqual(contents[each], given[each]))) {
+    const file = contents[name] instanceof Uint8Array ? contents[`${name}File`] : undefined;
+    if (isFirst && file !== undefined && name !== "crl") continue;
     for (const part of [contents[name] ?? []].flat()) {
       if (typeof part !== "string" && !(part instanceof Uint8Array)) continue;
       const text = pemText(Buffer.from(part));
       const count = (marker: RegExp): number => text?.match(marker)?.length ?? 0;
       const isCut =
         text === undefined
-          ? part.length === 0 || PEM_ONLY.includes(name)
+          ? part.length === 0 || (file === undefined && PEM_ONLY.includes(name))
           : count(/-----BEGIN/g) !== count(/-----END [^-\n]+-----/g);
-      if (isCut) throw new Error(`${name} is incomplete`);
+      if (isCut) throw new Error(`${file ?? name} is incomplete`);
     }
   }
 }

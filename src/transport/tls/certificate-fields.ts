@@ -1,4 +1,4 @@
-import type { X509Certificate } from "node:crypto";
+import type { KeyObject, X509Certificate } from "node:crypto";
 import { type Asn1, derValues, oidText, present, Tag } from "./stores/asn1.ts";
 
 /** An extension of a certificate or of a revocation list. */
@@ -45,6 +45,27 @@ const HASHES: ReadonlyMap<string, SignatureHash> = new Map(
     ] as const
   ).flatMap(([hash, oids]) => oids.split(" ").map((oid) => [oid, hash] as const)),
 );
+
+/** Undefined if this runtime lacks the key's algorithm. One such CA must not spoil the rest of a bundle. */
+export function publicKeyOf(certificate: X509Certificate): KeyObject | undefined {
+  try {
+    return certificate.publicKey;
+  } catch {
+    return undefined;
+  }
+}
+
+/** Whether both certificates have the same key, of a known algorithm. */
+export function haveSameKey(one: X509Certificate, other: X509Certificate): boolean {
+  const [a, b] = [one, other].map(publicKeyOf);
+  return a !== undefined && b !== undefined && a.equals(b);
+}
+
+/** Whether the key of `issuer` has signed the certificate, whatever their names. */
+export function hasSignatureOf(issuer: X509Certificate, certificate: X509Certificate): boolean {
+  const key = publicKeyOf(issuer);
+  return key !== undefined && certificate.verify(key);
+}
 
 /** The values inside a sequence or an explicit tag. @throws MalformedCertificateError if it is missing */
 export function childrenOf(value: Asn1 | undefined): Asn1[] {

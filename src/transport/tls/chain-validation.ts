@@ -1,5 +1,5 @@
 import type { X509Certificate } from "node:crypto";
-import { certificateFields, childrenOf } from "./certificate-fields.ts";
+import { certificateFields, childrenOf, hasSignatureOf, haveSameKey } from "./certificate-fields.ts";
 import { keyWeakness, signatureWeakness } from "./certificate-strength.ts";
 import { certificateRejection, oneLine, type Rejection } from "./rejection.ts";
 import { type RevocationList, revocationCode } from "./revocation-status.ts";
@@ -87,7 +87,7 @@ export function unsupportedExtension(certificate: X509Certificate): string | und
 /** Whether the certificate has the name and the signature of this issuer. */
 export function hasSigned(issuer: X509Certificate, certificate: X509Certificate): boolean {
   const isNamed = certificate.issuer === issuer.subject || certificate.checkIssued(issuer);
-  return isNamed && certificate.verify(issuer.publicKey);
+  return isNamed && hasSignatureOf(issuer, certificate);
 }
 
 /** Returns why OpenSSL would not let the last certificate of a path be used in its place. */
@@ -114,11 +114,7 @@ export function reachesAnchor(
 ): boolean {
   for (const [at, certificate] of chain.entries()) {
     if (at > 0 && !hasSigned(certificate, chain[at - 1]!)) return false;
-    if (
-      anchors.some(
-        (anchor) => anchor.publicKey.equals(certificate.publicKey) || hasSigned(anchor, certificate),
-      )
-    )
+    if (anchors.some((anchor) => haveSameKey(anchor, certificate) || hasSigned(anchor, certificate)))
       return true;
   }
   return false;

@@ -1,4 +1,5 @@
 import { X509Certificate } from "node:crypto";
+import { haveSameKey } from "./certificate-fields.ts";
 import { RevocationList } from "./revocation-status.ts";
 import { pemBlocks } from "./stores/pem.ts";
 
@@ -36,8 +37,7 @@ export function certificateExpiries(chainPem = "", anchorPems: readonly string[]
     .filter(
       (ca) =>
         !anchors.some(
-          (other) =>
-            other.subject === ca.subject && endOf(other) > endOf(ca) && other.publicKey.equals(ca.publicKey),
+          (other) => other.subject === ca.subject && endOf(other) > endOf(ca) && haveSameKey(other, ca),
         ),
     );
   return [

@@ -61,15 +61,15 @@ export class RevocationList {
     return [hex, `00${hex}`].some((each) => this.#serialNumbers.has(each.toLowerCase()));
   }
 
-  isSignedBy({ publicKey }: X509Certificate): boolean {
+  isSignedBy(issuer: X509Certificate): boolean {
     const [signed, algorithm, signature] = this.#parts;
     const hash = signatureHashOf(algorithm);
     if (hash === undefined) return false;
     try {
       const bits = present(signature).content.subarray(1);
-      return verify(hash === "intrinsic" ? null : hash, present(signed).bytes, publicKey, bits);
+      return verify(hash === "intrinsic" ? null : hash, present(signed).bytes, issuer.publicKey, bits);
     } catch {
-      // The key is of another type than the signature.
+      // The key is of another type than the signature, or of an unknown one.
       return false;
     }
   }

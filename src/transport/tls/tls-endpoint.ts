@@ -182,10 +182,10 @@ export class TlsEndpoint implements TlsAcceptor {
     const address = allowsReverseDns && !isFallback ? socket.remoteAddress : undefined;
     const handshake = this.#begin(socket, observer);
     const servername = canonicalHost(host);
-    const { context, trust, stores } = this.#dialContext.current;
+    const { context, dialContext = context, trust, stores } = this.#dialContext.current;
     const secure = connect({
       socket,
-      secureContext: context,
+      secureContext: dialContext,
       ...(isIP(servername) === 0 ? { servername } : {}),
       // peerVerdict() makes both checks before anybody gets the socket.
       rejectUnauthorized: false,

@@ -18,7 +18,7 @@ import { pemBlocks, pemText } from "./stores/pem.ts";
 import {
   anchorWarnings,
   expiryWarnings,
-  readStores,
+  readStoresForRoles,
   type Store,
   StoreError,
   type Stores,
@@ -45,6 +45,8 @@ export interface DecodedStores {
 export interface TlsMaterial {
   readonly stores: DecodedStores;
   readonly context: SecureContext;
+  /** Set if the key store has another key for the connections that this side dials. */
+  readonly dialContext?: SecureContext | undefined;
   /** Undefined if OpenSSL alone decides, by the public CAs. */
   readonly trust: Trust | undefined;
   /** This side's certificate and its issuers. */
@@ -114,7 +116,9 @@ export async function tlsMaterialOf(
 ): Promise<TlsMaterial> {
   if (process.versions.bun !== undefined)
     throw new Error("a server cannot use TLS on Bun: run it on Node.js");
-  const contents = withIssuers(await readStores(files, nowMs), nowMs);
+  const { server, client } = await readStoresForRoles(files, nowMs);
+  const contents = withIssuers(onlyDials ? client : server, nowMs);
+  const dialling = onlyDials || client.cert === server.cert ? undefined : withIssuers(client, nowMs);
   const warnings = [
     ...expiryWarnings(contents, nowMs),
     ...anchorWarnings(contents, nowMs),
@@ -134,16 +138,19 @@ export async function tlsMaterialOf(
     );
   const level = allowsWeakCertificates ? lowestSecurityLevel(negotiation) : {};
   const anchors = contents.ca ?? (allowsWeakCertificates ? rootCertificates : undefined);
+  const options = { ...CONTEXT_OPTIONS, ...contents, ...negotiation, ...level, crl };
   try {
     return {
+      dialContext: dialling && optionalContext({ ...options, ...dialling }),
       ...materialOf({
-        options: { ...CONTEXT_OPTIONS, ...contents, ...negotiation, ...level, crl },
+        options,
         anchors,
         allowsWeakCertificates,
         isCutOff: cutOffWarnings(files).length > 0,
       }),
       expiries: [
         ...certificateExpiries(contents.cert, contents.ca),
+        ...certificateExpiries(dialling?.cert).slice(0, 1),
         ...listExpiries((files.crlFile ?? files.trustStore)?.name ?? "", crl),
       ],
       keyProblem,
@@ -158,6 +165,15 @@ export async function tlsMaterialOf(
     throw new StoreError(`${name} cannot be used: OpenSSL reports "${reason ?? message}"${advice}`, {
       cause,
     });
+  }
+}
+
+/** A further key that OpenSSL rejects must not stop a server whose port dials nobody. */
+function optionalContext(options: SecureContextOptions): SecureContext | undefined {
+  try {
+    return createSecureContext(options);
+  } catch {
+    return undefined;
   }
 }
 

@@ -242,7 +242,7 @@ test.each([
   ],
   ["--server 127.0.0.1:1 --listen 0 --sasl-moves-only", "--sasl-moves-only needs a SASL login"],
   ["--server 127.0.0.1:1 --listen 0 --http 70000", "--http must be a port"],
-  ["--server 127.0.0.1:1 --listen 0 --cert package.json", "package.json has no PEM private key"],
+  ["--server 127.0.0.1:1 --listen 0 --cert package.json", "package.json cannot be used: it is neither PEM"],
 ])("menagerie proxy %s is refused", async (flags, message) => {
   const { code, err } = await runMenagerie(["proxy", ...flags.split(" ")]);
   expect([code, err]).toEqual([2, expect.stringContaining(message)]);

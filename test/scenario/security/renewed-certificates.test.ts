@@ -76,7 +76,7 @@ test("a Kubernetes secret's swapped link is followed, and a key is never used wi
   });
   const client = await clientOf(secure, { keyFile, certFile, caFile });
   publish("mixed", testCa.issue("one"), testCa.issue("other"));
-  await client.warnsOf(/mismatch/);
+  await client.warnsOf(/belongs to none of the certificates/);
   expect(await client.reconnect()).toBe("CN=old");
   publish("second", testCa.issue("new"));
   await client.reconnectsAs("new");

@@ -3,7 +3,7 @@ import { isLoopback } from "../../../base/hosts.ts";
 import { type ConnectOptions, formatAddress } from "../../../client/index.ts";
 import { type RunningDashboard, startDashboard } from "../../../dashboard/standalone.ts";
 import { EnsembleMembers } from "../../../monitor/ensemble-members.ts";
-import { transportOptionsOf } from "../../frame/connection.ts";
+import { requireUsableTls, transportOptionsOf } from "../../frame/connection.ts";
 import type { Invocation } from "../../frame/definition.ts";
 import type { AdminFlags } from "../../frame/flags.ts";
 import { adminListOf, portOf, remoteServers, serversOf } from "../../frame/members.ts";
@@ -37,6 +37,7 @@ export async function dashboard({
   try {
     const named = remoteServers(servers, await adminListOf(servers, flags, variables, 8080));
     const client = clientOptions(flags, variables);
+    await requireUsableTls(client);
     const ensemble = new EnsembleMembers(named, {
       client,
       variables,

@@ -7,7 +7,7 @@ import { coverageWarning } from "../../../monitor/rule-coverage.ts";
 import { membershipIn } from "../../../monitor/server-state.ts";
 import { CONFIG_PATH } from "../../../protocol/path.ts";
 import { CliError, CliExit } from "../../frame/cli-error.ts";
-import { connectOptionsOf, serverOf } from "../../frame/connection.ts";
+import { connectOptionsOf, requireUsableTls, serverOf } from "../../frame/connection.ts";
 import type { Invocation } from "../../frame/definition.ts";
 import type { SessionFlags } from "../../frame/flags.ts";
 import { addressesOf } from "../../frame/members.ts";
@@ -31,6 +31,7 @@ export async function withMemberSessions(
   const servers = serverOf(flags, variables);
   if (/\/./.test(servers)) throw new CliError("Rules name full paths, so --server must have no chroot.");
   const options = connectOptionsOf(flags, variables);
+  await requireUsableTls(options);
   const opened: Client[] = [];
   const open = async (address: string, connectDeadlineMs: number): Promise<Client> => {
     const client = await connect(address, { ...options, requestDeadlineMs: TIMEOUT_MS, connectDeadlineMs });

@@ -3,6 +3,7 @@ import { certificateMatchesHost } from "../../../base/certificate-hosts.ts";
 import type { Check } from "../../../monitor/health/check.ts";
 import { condition } from "../../../monitor/health/conditions.ts";
 import { warningTimeMs } from "../../../monitor/health/resource-checks.ts";
+import { hasSignatureOf, haveSameKey } from "../../../transport/tls/certificate-fields.ts";
 import {
   isKeyTooSmall,
   keyWeakness,
@@ -118,9 +119,7 @@ function belowAnchor({ chain, trustedCas }: CertificateFacts): readonly X509Cert
 }
 
 function trustedIssuers({ chain, trustedCas }: CertificateFacts): X509Certificate[] {
-  return trustedCas.filter((ca) =>
-    chain.some((each) => each.raw.equals(ca.raw) || each.verify(ca.publicKey)),
-  );
+  return trustedCas.filter((ca) => chain.some((each) => each.raw.equals(ca.raw) || hasSignatureOf(ca, each)));
 }
 
 type StoreFacts = Pick<CertificateFacts, "chain" | "trustedCas" | "allowsWeakCertificates" | "nowMs">;
@@ -143,12 +142,12 @@ export function weakCertificates({ chain, allowsWeakCertificates }: StoreFacts):
 export function constrainedCas({ chain, trustedCas, allowsWeakCertificates, nowMs }: StoreFacts): string[] {
   return trustedCas.flatMap((each) => {
     const extension =
-      chain.some((own) => own.verify(each.publicKey)) && each.ca ? unsupportedExtension(each) : undefined;
+      chain.some((own) => hasSignatureOf(each, own)) && each.ca ? unsupportedExtension(each) : undefined;
     if (extension === undefined) return [];
     const start = `${certificateNames(each).subject} has ${extension}`;
     if (allowsWeakCertificates) return [`${start}, and allowWeakCertificates is set.`];
     const isUsable = (other: X509Certificate) =>
-      other.publicKey.equals(each.publicKey) && Date.parse(other.validTo) >= nowMs;
+      haveSameKey(other, each) && Date.parse(other.validTo) >= nowMs;
     return trustedCas.some(isUsable) ? [] : [`${start}, and expired on ${each.validTo}.`];
   });
 }

@@ -37,25 +37,20 @@ export async function readCertificates(config: Config, nowMs: number): Promise<C
     const isByName = tls.quorum.verifiesServerName && !tls.quorum.allowsReverseDns;
     const hosts = addresses.map(({ host }) => host).filter((host) => isByName && !isAnyAddress(host));
     const pairs = verifiedPairs(tls.quorum);
-    for (const pair of pairs) {
-      const stores = await read(pair, nowMs);
-      if (stores === undefined) continue;
-      const role =
-        pair === tls.quorum
-          ? ({ usage: "serverAuth", hosts } as const)
-          : ({ usage: "clientAuth", hosts: [] } as const);
-      found.push({ ...stores, isForQuorum: true, hosts, ...(pairs.length > 1 && role) });
-    }
+    const [server, client] = [await read(pairs[0]!, nowMs), await read(pairs.at(-1)!, nowMs, "client")];
+    const isSplit = pairs.length > 1 || String(server?.chain[0]) !== String(client?.chain[0]);
+    if (server) found.push({ ...server, isForQuorum: true, hosts, ...(isSplit && { usage: "serverAuth" }) });
+    if (client && isSplit) found.push({ ...client, isForQuorum: true, hosts: [], usage: "clientAuth" });
   }
   return found;
 }
 
-async function read(settings: TlsSettings, nowMs: number) {
+async function read(settings: TlsSettings, nowMs: number, role?: "client") {
   if (settings.keyStoreLocation === null) return undefined;
   try {
     const { keyStoreLocation: name, allowsWeakCertificates = false } = settings;
     return {
-      ...(await certificatesIn(await readTlsFiles(settings, readFile), nowMs)),
+      ...(await certificatesIn(await readTlsFiles(settings, readFile), nowMs, role)),
       name,
       allowsWeakCertificates,
       nowMs,
@@ -67,8 +62,12 @@ async function read(settings: TlsSettings, nowMs: number) {
 }
 
 /** The chain of a key store, and the CAs of its trust store. @throws StoreError */
-export async function certificatesIn(files: Parameters<typeof readStores>[0], nowMs: number) {
-  const { cert = "", ca = [] } = await readStores(files, nowMs);
+export async function certificatesIn(
+  files: Parameters<typeof readStores>[0],
+  nowMs: number,
+  role?: "client",
+) {
+  const { cert = "", ca = [] } = await readStores(files, nowMs, role);
   const parse = (pem: string) => new X509Certificate(pem);
   return { chain: pemBlocks(cert, "CERTIFICATE").map(parse), trustedCas: ca.map(parse) };
 }

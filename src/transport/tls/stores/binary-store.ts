@@ -2,7 +2,10 @@ import { X509Certificate } from "node:crypto";
 import { isSequence, partsOf, readAsn1 } from "./asn1.ts";
 import { isJks, readJks } from "./jks.ts";
 import { isPkcs12, readPkcs12 } from "./pkcs12.ts";
-import type { StoreEntries } from "./store-entries.ts";
+import { pkcs7Problem, type StoreEntries } from "./store-entries.ts";
+
+/** The encoded object identifier with which a PKCS#7 bundle begins. */
+const SIGNED_DATA = Buffer.from("06092a864886f70d010702", "hex");
 
 /** Reads JKS, PKCS#12 or a DER certificate. @throws Error that names the problem or the unsupported format */
 export async function readBinaryStore(bytes: Uint8Array, password: string): Promise<StoreEntries> {
@@ -11,6 +14,7 @@ export async function readBinaryStore(bytes: Uint8Array, password: string): Prom
   const certificate = certificateOf(bytes);
   if (certificate !== undefined)
     return { openKeys: () => [], certificates: [certificate], trusted: [certificate] };
+  if (Buffer.from(bytes.subarray(0, 20)).includes(SIGNED_DATA)) throw new Error(pkcs7Problem("DER"));
   const foreign = foreignFormat(bytes);
   throw new Error(
     foreign === undefined

@@ -1,6 +1,6 @@
 import { createPrivateKey, X509Certificate } from "node:crypto";
 import { decodeText } from "../../../base/decode-text.ts";
-import { type StoreEntries, WRONG_PASSWORD } from "./store-entries.ts";
+import { pkcs7Problem, type StoreEntries, WRONG_PASSWORD } from "./store-entries.ts";
 
 /** Decodes a PEM file with any text encoding and line endings. Returns undefined if the file is not PEM. */
 export function pemText(bytes: Uint8Array): string | undefined {
@@ -8,12 +8,20 @@ export function pemText(bytes: Uint8Array): string | undefined {
   return text.includes("-----BEGIN ") ? text : undefined;
 }
 
+/** OpenSSL labels a certificate with trust settings "TRUSTED CERTIFICATE". Old versions wrote "X509 CERTIFICATE". */
+export const CERTIFICATE_LABEL = "(?:TRUSTED |X509 )?CERTIFICATE";
+
 /** @throws Error that says what is wrong with a certificate in it */
 export function readPem(text: string, password: string): StoreEntries {
-  // OpenSSL labels a certificate with trust settings "TRUSTED CERTIFICATE". Old versions wrote "X509 CERTIFICATE".
-  const certificates = pemBlocks(text, "(?:TRUSTED |X509 )?CERTIFICATE").map(
-    (pem) => new X509Certificate(pem).raw,
-  );
+  const certificates = pemBlocks(text, CERTIFICATE_LABEL).map((pem, at) => {
+    try {
+      return new X509Certificate(pem).raw;
+    } catch (cause) {
+      throw new Error(`its certificate number ${at + 1} is damaged (${(cause as Error).message})`, { cause });
+    }
+  });
+  if (certificates.length === 0 && !text.includes("PRIVATE KEY") && text.includes("-----BEGIN PKCS7-----"))
+    throw new Error(pkcs7Problem("PEM"));
   return {
     openKeys: () =>
       Promise.all(pemBlocks(text, "(?:[A-Z]+ )*PRIVATE KEY").map((pem) => openedKey(pem, password))),

@@ -1,4 +1,6 @@
 import { createPrivateKey, type KeyObject, X509Certificate } from "node:crypto";
+import { type CertificateUse, hasSigned, usageCode } from "../chain-validation.ts";
+import { typeProblem } from "../key-fit.ts";
 import { pemBlocks, pemText, readPem } from "./pem.ts";
 import type { StoreEntries } from "./store-entries.ts";
 
@@ -12,8 +14,10 @@ export interface Store {
 }
 
 export interface Stores {
-  /** Our own key and its certificates. Of several keys, the first one whose certificate is valid today. */
+  /** Our own key and its certificates. Of several keys, the first one that is valid today and fits the role. */
   readonly keyStore?: Store | undefined;
+  /** The certificates of `keyStore`, if they are in a file of their own. */
+  readonly certificates?: Store | undefined;
   /** The CAs to trust. */
   readonly trustStore?: Store | undefined;
 }
@@ -26,6 +30,9 @@ export interface StoreContents {
   readonly ca?: string[];
 }
 
+type Role = CertificateUse["role"];
+type Identity = Required<Pick<StoreContents, "key" | "cert">>;
+
 /** A store that cannot be used. Its message names the store, says why, and what to do. */
 export class StoreError extends Error {
   override readonly name = "StoreError";
@@ -37,13 +44,21 @@ export class StoreError extends Error {
  * @throws {@link StoreError} for a wrong password, an unknown format, or a missing or mismatched key or certificate
  */
 export async function readStores(
-  { keyStore, trustStore }: Stores,
+  stores: Stores,
   nowMs: number = Date.now(),
+  role: Role = "server",
 ): Promise<StoreContents> {
-  return {
-    ...(keyStore === undefined ? {} : await identity(keyStore, nowMs)),
-    ...(trustStore === undefined ? {} : { ca: await cas(trustStore) }),
-  };
+  return (await readStoresForRoles(stores, nowMs))[role];
+}
+
+/** Like {@link readStores}, for a side that both accepts and dials. Usually both roles have the same key. */
+export async function readStoresForRoles(
+  { keyStore, certificates, trustStore }: Stores,
+  nowMs: number,
+): Promise<Record<Role, StoreContents>> {
+  const own = keyStore && (await identities(keyStore, certificates, nowMs));
+  const trusted = trustStore && { ca: await cas(trustStore) };
+  return { server: { ...own?.server, ...trusted }, client: { ...own?.client, ...trusted } };
 }
 
 /** One sentence for each of our own certificates that is not valid at `nowMs`. */
@@ -78,28 +93,52 @@ export function withIssuers(contents: StoreContents, nowMs: number): StoreConten
   const issuers = contents.ca
     .map((pem) => new X509Certificate(pem))
     .filter((issuer) => isValid(issuer, nowMs));
-  return { ...contents, cert: chainOf(new X509Certificate(own[0]!), issuers).join("") };
+  return { ...contents, cert: chainOf(new X509Certificate(own[0]!), issuers, nowMs).join("") };
 }
 
-async function identity(store: Store, nowMs: number): Promise<{ key: string; cert: string }> {
+async function identities(
+  store: Store,
+  separate: Store | undefined,
+  nowMs: number,
+): Promise<Record<Role, Identity>> {
+  const given = separate && (await reading(separate, async () => (await entriesOf(separate)).certificates));
+  if (given?.length === 0)
+    throw new StoreError(`${separate!.name} cannot be used: there is no certificate in it`);
   return reading(store, async () => {
     const entries = await entriesOf(store);
     const keys = (await entries.openKeys()).map((key) =>
       createPrivateKey({ key, format: "der", type: "pkcs8" }),
     );
-    const certificates = entries.certificates.map((der) => new X509Certificate(der));
+    const certificates = (given ?? entries.certificates).map((der) => new X509Certificate(der));
     if (keys.length === 0) throw new Error("there is no private key in it");
     if (certificates.length === 0) throw new Error("there is a private key in it, but no certificate");
     const pairs = keys.flatMap((key) =>
       certificates.filter((certificate) => certificate.checkPrivateKey(key)).map((own) => ({ key, own })),
     );
-    const pair = pairs.find(({ own }) => isValid(own, nowMs)) ?? pairs[0];
-    if (pair === undefined) {
+    if (pairs.length === 0) {
       const subjects = certificates.map(subjectOf).join("; ");
-      throw new Error(`its private key belongs to none of the certificates in it (${subjects})`);
+      throw new Error(
+        `its private key belongs to none of the certificates in ${separate?.name ?? "it"} (${subjects})`,
+      );
     }
-    return { key: pemOf(pair.key), cert: chainOf(pair.own, certificates).join("") };
+    const valid = pairs.filter(({ own }) => isValid(own, nowMs));
+    const identityFor = (role: Role): Identity => {
+      const fitting = valid.length > 1 ? valid.find(({ key, own }) => fits(key, own, role)) : undefined;
+      const { key, own } = fitting ?? valid[0] ?? pairs[0]!;
+      return { key: pemOf(key), cert: chainOf(own, certificates, nowMs).join("") };
+    };
+    const server = identityFor("server");
+    return { server, client: valid.length > 1 ? identityFor("client") : server };
   });
+}
+
+function fits(key: KeyObject, own: X509Certificate, role: Role): boolean {
+  try {
+    return usageCode([own], role) === undefined && typeProblem(key) === undefined;
+  } catch {
+    // One certificate with a malformed extension must not spoil the store.
+    return false;
+  }
 }
 
 async function cas(store: Store): Promise<string[]> {
@@ -131,22 +170,30 @@ async function entriesOf({ bytes, password = "" }: Store): Promise<StoreEntries>
   return readBinaryStore(bytes, password);
 }
 
-/** The certificate, then its issuer, and so on, as far as they are there. */
-function chainOf(own: X509Certificate, certificates: readonly X509Certificate[]): X509Certificate[] {
+/** The certificate, then its issuer, and so on, as far as they are there. A renewed issuer replaces the expired one. */
+function chainOf(
+  own: X509Certificate,
+  certificates: readonly X509Certificate[],
+  nowMs: number,
+): X509Certificate[] {
   const chain = [own];
   for (let last = own; ; ) {
     // A store may hold an issuer twice: beside the key, and as one to trust.
-    const isNew = (other: X509Certificate) => chain.every(({ raw }) => !raw.equals(other.raw));
-    const issuer = certificates.find(
-      (other) => isNew(other) && last.checkIssued(other) && last.verify(other.publicKey),
+    const isNew = (other: X509Certificate) =>
+      chain.every(({ raw }) => !raw.equals(other.raw)) &&
+      (isValid(other, nowMs) || chain.slice(1).every(({ subject }) => subject !== other.subject));
+    const issuers = certificates.filter(
+      (other) => isNew(other) && last.checkIssued(other) && hasSigned(other, last),
     );
+    const issuer = issuers.find((each) => isValid(each, nowMs)) ?? issuers[0];
     if (issuer === undefined) return chain;
     chain.push(issuer);
     last = issuer;
   }
 }
 
-function isValid({ validFrom, validTo }: X509Certificate, nowMs: number): boolean {
+/** Whether `nowMs` is within the certificate's dates. */
+export function isValid({ validFrom, validTo }: X509Certificate, nowMs: number): boolean {
   return Date.parse(validFrom) <= nowMs && nowMs <= Date.parse(validTo);
 }
 

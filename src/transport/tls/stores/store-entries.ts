@@ -11,6 +11,11 @@ export interface StoreEntries {
 /** The store formats cannot distinguish a wrong password from damage. */
 export const WRONG_PASSWORD = "the password is wrong, or the file is damaged";
 
+/** Windows exports a chain in this format, which Apache does not read either. */
+export function pkcs7Problem(encoding: "PEM" | "DER"): string {
+  return `it is a PKCS#7 bundle; convert it: openssl pkcs7 -print_certs -inform ${encoding} -in FILE -out NEW.pem`;
+}
+
 /** A key that goes into a store. */
 export interface NewKey {
   readonly alias: string;

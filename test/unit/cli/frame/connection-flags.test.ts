@@ -1,28 +1,32 @@
 // How flags and environment variables become the options of a connection, and the target of a command.
 
+import { randomUUID } from "node:crypto";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
 import { doctorTarget } from "../../../../src/cli/commands/monitor/doctor.ts";
 import { adminAccessOf, releasedDefaultAdmin } from "../../../../src/cli/frame/admin-access.ts";
-import { connectOptionsOf, pemOf } from "../../../../src/cli/frame/connection.ts";
+import { connectOptionsOf, tlsFilesOf } from "../../../../src/cli/frame/connection.ts";
 import { adminListOf, serversOf } from "../../../../src/cli/frame/members.ts";
+import { TestCa } from "../../../support/security/test-ca.ts";
 
 const directory = mkdtempSync(join(tmpdir(), "menagerie-flags-"));
 afterAll(() => rmSync(directory, { recursive: true }));
 
 function fileWith(text: string): string {
-  const path = join(directory, text.replace(/\W/g, "_"));
+  const path = join(directory, randomUUID());
   writeFileSync(path, text);
   return path;
 }
 
-const CA = "authority";
-const CERT = "certificate";
-const KEY = "PRIVATE KEY";
+const authority = new TestCa();
+const CA = authority.pem;
+const [KEY = "", CERT = ""] = authority.issue("app").split(/(?=-----BEGIN CERT)/);
+const contents = (files: Record<string, string>) =>
+  Object.fromEntries(Object.entries(files).map(([name, text]) => [name, Buffer.from(text)]));
 
-test.each<[Record<string, string>, object | undefined]>([
+test.each<[Record<string, string>, Record<string, string> | undefined]>([
   [{ MENAGERIE_TLS: "0" }, undefined],
   [{ MENAGERIE_TLS: "TRUE" }, {}],
   [{ MENAGERIE_CA: fileWith(CA) }, { ca: CA }],
@@ -32,7 +36,8 @@ test.each<[Record<string, string>, object | undefined]>([
     { cert: CERT, key: KEY },
   ],
 ])("the environment asks for TLS (%#)", (variables, pem) => {
-  expect(pemOf({}, variables)).toEqual(pem);
+  const files = tlsFilesOf({}, variables);
+  expect(files && { ca: files.ca, cert: files.cert, key: files.key }).toEqual(pem && contents(pem));
 });
 
 test("a session gets every credential, and an AdminServer the last one, or else the certificate", async () => {
@@ -40,7 +45,7 @@ test("a session gets every credential, and an AdminServer the last one, or else 
   const auth = ["a:b", "c:d"];
   const pem = { ca: CA, cert: CERT, key: KEY };
   expect(connectOptionsOf({ ...flags, auth }, {})).toMatchObject({
-    tls: pem,
+    tls: contents(pem),
     auth: auth.map((each) => ({ scheme: "digest", auth: each })),
   });
   expect((await adminAccessOf({ ...flags, auth }, {})).identity).toEqual({

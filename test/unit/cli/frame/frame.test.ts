@@ -5,7 +5,7 @@ import { describe, expect, onTestFinished, test } from "vitest";
 import { formatTable } from "../../../../src/base/table.ts";
 import { splitLine } from "../../../../src/cli/commands/completion/split-line.ts";
 import { PROGRAM } from "../../../../src/cli/definitions/index.ts";
-import { credentialsOf, pemOf, serverOf } from "../../../../src/cli/frame/connection.ts";
+import { credentialsOf, serverOf, tlsFilesOf } from "../../../../src/cli/frame/connection.ts";
 import type { CommandDefinition } from "../../../../src/cli/frame/definition.ts";
 import { runCommandLine } from "../../../../src/cli/frame/run-command-line.ts";
 import { adminUrlOf } from "../../../../src/monitor/admin-discovery.ts";
@@ -105,7 +105,7 @@ test("credentials come from a file with a byte order mark and CRLF, and flags re
 });
 
 test("a misspelt MENAGERIE_TLS does not turn TLS off", () => {
-  expect(() => pemOf({}, { MENAGERIE_TLS: "ture" })).toThrow("must be true or false");
+  expect(() => tlsFilesOf({}, { MENAGERIE_TLS: "ture" })).toThrow("must be true or false");
 });
 
 describe("the URL of a reported AdminServer", () => {

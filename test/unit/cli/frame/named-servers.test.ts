@@ -39,7 +39,7 @@ test("a later connection reads a renewed CA", async () => {
   const ca = join(directoryWith({ ca: "old" }), "ca");
   const { tls } = transportOptionsOf({ ca }, {});
   fs.writeFileSync(ca, "new");
-  expect(await tls!.load!()).toMatchObject({ ca: "new" });
+  expect(await tls!.load!()).toMatchObject({ ca: Buffer.from("new") });
 });
 
 test("a suggested command repeats every connection flag except a password", () => {

@@ -5,7 +5,12 @@ import type { AddressInfo } from "node:net";
 import { beforeEach, expect, onTestFinished, test } from "vitest";
 import { adminAccessOf } from "../../../../src/cli/frame/admin-access.ts";
 import { callAdmin } from "../../../../src/cli/frame/admin-call.ts";
-import { connectOptionsOf, credentialsOf, pemOf, serverOf } from "../../../../src/cli/frame/connection.ts";
+import {
+  connectOptionsOf,
+  credentialsOf,
+  serverOf,
+  tlsFilesOf,
+} from "../../../../src/cli/frame/connection.ts";
 import { adminListOf, remoteServers } from "../../../../src/cli/frame/members.ts";
 import { fakeWords, systemError } from "../../../support/cli/fake-system.ts";
 import { liftQueryDeadlines } from "../../../support/cli/query-deadlines.ts";
@@ -29,7 +34,7 @@ test.each([
   [{}, { MENAGERIE_TLS: "False" }],
   [{}, { MENAGERIE_TLS: "0" }],
 ])("%j with %j uses no TLS", (flags, variables) => {
-  expect(pemOf(flags, variables)).toBeUndefined();
+  expect(tlsFilesOf(flags, variables)).toBeUndefined();
 });
 
 test("every --auth needs a password", () => {

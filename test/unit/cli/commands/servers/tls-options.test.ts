@@ -42,7 +42,7 @@ test("--ca adds to the client's properties", async () => {
   const { dir, own } = await stores();
   const CLIENT_JVMFLAGS = `-Dzookeeper.client.secure=true -Dzookeeper.ssl.keyStore.location=${own}`;
   const { tls } = transportOptionsOf({ ca: `${dir}/own/truststore.pem` }, { CLIENT_JVMFLAGS });
-  expect([textOf(tls!.keyStore), tls!.ca]).toEqual([
+  expect([textOf(tls!.keyStore), textOf(tls!.ca as Uint8Array)]).toEqual([
     fs.readFileSync(own, "utf8"),
     expect.stringContaining("CERTIFICATE"),
   ]);
