@@ -68,6 +68,15 @@ function topCreations({ tree }: Database): Creation[] {
     .filter(({ czxid }) => czxid > 0);
 }
 
+/** Whether both trees have top-level znodes, but none that stems from the same create. */
+export function areUnrelated(one: Database, other: Database): boolean {
+  const [own, others] = [one, other].map((each) =>
+    topCreations(each).map(({ czxid, ctime }) => `${czxid} ${ctime}`),
+  );
+  const known = new Set(own);
+  return known.size > 0 && others!.length > 0 && !others!.some((creation) => known.has(creation));
+}
+
 /** Describes how restored data differs from a checkpoint, or returns undefined if it does not. */
 export function mismatchOf(
   { zxid, znodes, sessions, digest, hasOrphan }: Totals,

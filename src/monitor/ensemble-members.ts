@@ -13,7 +13,7 @@ import {
   readListing,
   type ServerListing,
 } from "./find-members.ts";
-import type { Member } from "./member.ts";
+import { LoopbackOnlyError, type Member, NoEndpointError } from "./member.ts";
 import { rememberedMembers, rememberMembers } from "./remembered-members.ts";
 import { type MemberEndpoints, memberAt } from "./remote-member.ts";
 
@@ -165,7 +165,7 @@ export class EnsembleMembers {
         ? `http://${formatAddress({ ...server, port: Number(admin) })}/commands`
         : undefined;
     const member = this.#memberAt({ ...server, adminUrl }, adminUrl === undefined && admin !== "none");
-    return { ...member, serverId: server.id || undefined };
+    return { ...member, serverId: server.id || undefined, isDiscovered: true };
   }
 
   /** @param discovers whether to ask the server for its AdminServer when that is unknown or fails */
@@ -179,6 +179,7 @@ export class EnsembleMembers {
     let nextSearchMs =
       "id" in server || (login !== undefined && !isWorking) ? 0 : performance.now() + REFRESH_MS;
     const sessionAt = (address: string) => this.#sessionAt(address);
+    let isLoopbackOnly = false;
     let search: Promise<void> | undefined;
     return {
       ...member,
@@ -186,12 +187,17 @@ export class EnsembleMembers {
         if (!isWorking && performance.now() >= nextSearchMs) {
           nextSearchMs = performance.now() + REFRESH_MS;
           search = discoverAdmin(server, client).then(({ url, isOnOtherLoopback }) => {
+            isLoopbackOnly = isOnOtherLoopback === true;
             session = isOnOtherLoopback ? sessionAt(member.address) : undefined;
             if (url !== undefined) member = memberAt({ ...server, adminUrl: url }, client);
           });
         }
         await search;
-        const response = (session ?? member).command(command);
+        const response = (session ?? member).command(command).catch((error) => {
+          throw isLoopbackOnly && error instanceof NoEndpointError
+            ? new LoopbackOnlyError(error.message)
+            : error;
+        });
         isWorking = await response.then(
           () => true,
           () => false,

@@ -1,6 +1,6 @@
 /** The conditions and thresholds by which the doctor, `top`, `migrate` and the dashboard judge running servers. */
 import type { ReportedSafety } from "../admin/safety-report.ts";
-import type { MemberRole, MemberStatus } from "./types.ts";
+import type { MemberFacts, MemberRole, MemberStatus } from "./types.ts";
 
 /** Whether the server accepts writes. */
 export function isServing({ role }: MemberStatus): boolean {
@@ -91,6 +91,28 @@ export function reportedRoleOf(
   const voters = members.filter((other) => other.role !== "observer").length;
   const { quorum_size: size, synced_followers: synced } = leader.numbers;
   return size === voters && synced === voters - 1 ? "follower" : undefined;
+}
+
+/**
+ * Whether the members that answer prove that some of the unreachable ones serve: they have a leader that is not among
+ * them, or the leader has more learners in sync than answer. Then the fault is in the path from here.
+ * @param members all members of one ensemble
+ */
+export function hasHiddenMembers(members: readonly Pick<MemberStatus, "role" | "numbers">[]): boolean {
+  const count = (role: MemberRole): number => members.filter((member) => member.role === role).length;
+  if (count("unreachable") === 0) return false;
+  // A member that allows no `srvr` may be the leader or a follower.
+  const leader = members.find(({ role }) => role === "leader");
+  if (leader === undefined) return count("follower") + count("observer") > 0 && count("unknown") === 0;
+  // Without the metrics, a leader proves one follower. Of two members, the other may be an observer.
+  const { synced_followers: followers = members.length > 2 ? 1 : 0, synced_observers: observers = 0 } =
+    leader.numbers;
+  return followers > count("follower") + count("unknown") || observers > count("observer") + count("unknown");
+}
+
+/** Whether a member whose address comes from the ensemble is unreachable, but may well serve. */
+export function isHidden(member: MemberFacts, members: readonly MemberFacts[]): boolean {
+  return member.isDiscovered === true && member.role === "unreachable" && hasHiddenMembers(members);
 }
 
 /** How many voters are in sync, if the leader reports fewer than `voters`. */

@@ -91,6 +91,7 @@ export class MemberMonitor {
       numbers: this.#metrics,
       ownProblems: this.#problems,
       slowSync: slowSync?.text,
+      ...(this.member.isDiscovered && { isDiscovered: true }),
     };
   }
 

@@ -6,6 +6,8 @@ export interface Member {
   readonly dashboardUrl?: string | undefined;
   /** True if another member queries it. Members need not be able to reach each other's client and admin ports. */
   readonly isPeer?: boolean;
+  /** True if its address comes from another member. Behind a tunnel or a published port, it does not work. */
+  readonly isDiscovered?: boolean;
   /** Runs a command of its AdminServer and resolves with the JSON text. */
   command(command: string): Promise<string>;
   word(word: string): Promise<string>;
@@ -13,3 +15,6 @@ export interface Member {
 
 /** The port for this kind of query is not known, so nothing was sent. */
 export class NoEndpointError extends Error {}
+
+/** The AdminServer listens only on another machine's loopback interface, and this login may not use it from here. */
+export class LoopbackOnlyError extends NoEndpointError {}

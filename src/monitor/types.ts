@@ -72,6 +72,8 @@ export interface MemberStatus {
 
 /** A status with all values of `mntr`. */
 export interface MemberFacts extends MemberStatus {
+  /** Set if its address comes from another member. */
+  readonly isDiscovered?: true;
   /** When it was read. */
   readonly time: number;
   /** Undefined for Apache and earlier releases. */

@@ -1,9 +1,7 @@
 import { resolve } from "node:path";
-import { listedMembers } from "../../admin/listed-members.ts";
 import { performance, sleep } from "../../base/real-time.ts";
 import { formatTable } from "../../base/table.ts";
 import { connect } from "../../client/connect.ts";
-import type { ServerAddress } from "../../client/connect-string.ts";
 import { KeeperError } from "../../client/errors.ts";
 import type { ConnectOptions } from "../../client/options.ts";
 import {
@@ -16,10 +14,8 @@ import {
 import { isServingMember } from "../../core/members/member-status.ts";
 import { type Members, MembershipError, memberOf, type ServerSpec } from "../../core/quorum/membership.ts";
 import { formatServerLine, parseServerLine } from "../../core/quorum/server-line.ts";
-import { ignoreFailure } from "../../monitor/commands.ts";
-import { clientAddressOf, readListing } from "../../monitor/find-members.ts";
-import { memberAt } from "../../monitor/remote-member.ts";
-import type { EnsembleListing } from "../../protocol/admin-location.ts";
+import { NAME_REACHABLE } from "../../monitor/health/gaps.ts";
+import { MemberLocator } from "../../monitor/member-locator.ts";
 import { zxidText, zxidToHex } from "../../protocol/zxid.ts";
 import { isWildcardHost } from "../../server/ensemble/wildcard-hosts.ts";
 import { MemberEditor } from "../../server/joining/member-editor.ts";
@@ -27,7 +23,7 @@ import { type PlannedServer, withMembers } from "../../tools/apply/directory/ens
 import { recordPlan } from "../../tools/apply/directory/host-folders.ts";
 import { savedPlan } from "../../tools/apply/directory/saved-plan.ts";
 import { CliError, CliExit } from "../frame/cli-error.ts";
-import { connectOptionsOf, serverOf } from "../frame/connection.ts";
+import { connectOptionsOf, requireUsableTls, serverOf } from "../frame/connection.ts";
 import type { Invocation } from "../frame/definition.ts";
 import type { SessionFlags } from "../frame/flags.ts";
 import { addressesOf } from "../frame/members.ts";
@@ -49,29 +45,37 @@ const TIMEOUT_MS = 15_000;
 
 /** `menagerie member list`. */
 export function listMembers(invocation: MemberInvocation): Promise<number> {
-  return withEditor(invocation, async (editor) => {
+  return withEditor(invocation, async (editor, locator) => {
     const memberStates = await editor.memberStates();
     const { membership } = memberStates;
+    const isHidden = await locator.hasHiddenMembers(memberStates);
     const members = membership.servers.map((server) => {
       const probe = probeOf(memberStates, server.id);
       const zxid = probe.zxid === undefined ? null : zxidText(probe.zxid);
       const isBehind = isServingMember(probe) && !isInSync(memberStates, server.id);
-      return { ...describe(server), state: probe.state, zxid, isBehind };
+      return {
+        ...describe(server),
+        state: probe.state,
+        zxid,
+        isBehind,
+        ...(isHidden && probe.state === "unreachable" && { mayServe: true }),
+      };
     });
     const version = zxidToHex(membership.version);
     const voters = voterIds(membership).length;
     const tolerates = failuresTolerated(memberStates, membership) ?? null;
-    const rows = members.map(({ id, role, state, isBehind, zxid, address }) => [
+    const rows = members.map(({ id, role, state, isBehind, mayServe, zxid, address }) => [
       String(id),
       role,
-      isBehind ? `${state}, behind` : state,
+      mayServe ? "not reachable from here" : isBehind ? `${state}, behind` : state,
       zxid ?? "-",
       address,
     ]);
     const margin = tolerates === null ? "groups or weights decide" : `${tolerates} more may fail`;
     printResult(invocation, { version, voters, tolerates, members }, [
       ...formatTable([["ID", "ROLE", "STATE", "ZXID", "ADDRESS"], ...rows]),
-      `Configuration ${version}. Voters: ${voters}; ${margin}.`,
+      `Configuration ${version}. Voters: ${voters}; ${isHidden ? "a quorum serves" : margin}.`,
+      ...(isHidden ? [NAME_REACHABLE] : []),
     ]);
   });
 }
@@ -172,7 +176,7 @@ function recordMembers(
 
 function withEditor(
   { flags, variables }: MemberInvocation,
-  work: (editor: MemberEditor) => Promise<void>,
+  work: (editor: MemberEditor, locator: MemberLocator) => Promise<void>,
 ): Promise<number> {
   return editMembers(serverOf(flags, variables), connectOptionsOf(flags, variables), work);
 }
@@ -181,26 +185,15 @@ function withEditor(
 export async function editMembers(
   servers: string,
   options: ConnectOptions,
-  work: (editor: MemberEditor) => Promise<void>,
+  work: (editor: MemberEditor, locator: MemberLocator) => Promise<void>,
 ): Promise<number> {
-  const provided = addressesOf(servers);
+  const locator = new MemberLocator(addressesOf(servers), options);
+  await requireUsableTls(options);
   // The configuration is outside of any chroot.
   const client = await connect(servers.replace(/\/.*/s, ""), { ...options, requestDeadlineMs: TIMEOUT_MS });
-  const status = async (server: ServerSpec, members: Members): Promise<string> => {
-    const addressIn = (listing: EnsembleListing | undefined): ServerAddress | undefined => {
-      const member = listing?.members.find(({ id }) => id === server.id);
-      return member && clientAddressOf(member, listing!, provided[0]!, options.tls !== undefined);
-    };
-    // A server may know client ports that the configuration lacks.
-    const address =
-      addressIn({ members: listedMembers(members.servers) }) ??
-      addressIn(
-        await readListing(memberAt({ ...provided[0]!, adminUrl: undefined }, options)).catch(ignoreFailure),
-      );
-    return address === undefined ? "" : memberAt({ ...address, adminUrl: undefined }, options).word("srvr");
-  };
+  const status = (server: ServerSpec, members: Members) => locator.word(server.id, members, "srvr");
   try {
-    await work(new MemberEditor({ client, status, pause: () => sleep(PAUSE_MS) }));
+    await work(new MemberEditor({ client, status, pause: () => sleep(PAUSE_MS) }), locator);
     return CliExit.ok;
   } catch (error) {
     throw explained(error);
@@ -219,7 +212,10 @@ const EXPLANATIONS: Readonly<Record<string, string>> = {
 };
 
 function explained(error: unknown): unknown {
-  if (error instanceof MembershipError) return new CliError(`Cannot read the members: ${error.message}.`);
+  if (error instanceof MembershipError) {
+    const advice = error.message.includes("standalone") ? " Check it with `menagerie status`." : "";
+    return new CliError(`Cannot read the members: ${error.message}.${advice}`);
+  }
   if (!(error instanceof KeeperError) || EXPLANATIONS[error.code] === undefined) return error;
   return new CliError(EXPLANATIONS[error.code]!, CliExit.failed, error.code);
 }

@@ -55,6 +55,8 @@ export interface Examination {
   readonly isNew?: boolean;
   /** The findings for the named servers alone, if `findings` covers further members. */
   readonly ofTarget?: readonly Finding[];
+  /** Set if the caller has asked for members that cannot be reached, so that the result must not count as healthy. */
+  readonly isIncomplete?: boolean;
   readonly findings: readonly Finding[];
   /** What could not be examined and why, so that missing findings are not mistaken for health. */
   readonly gaps: readonly string[];

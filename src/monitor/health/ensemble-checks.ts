@@ -3,6 +3,7 @@ import {
   conflictingLeaders,
   hasDoubtfulTxns,
   isBehind,
+  isHidden,
   isLeaderless,
   isServing,
   lacksQuorum,
@@ -113,10 +114,11 @@ export const ENSEMBLE_CHECKS: readonly Check<Servers>[] = [
     ],
     find: (servers) =>
       withRole(servers, "unreachable", "unknown").map(
-        ({ name, role, problem, reportedRole }) =>
-          problem !== undefined &&
-          reportedRole === undefined &&
-          `${name} ${role === "unknown" ? "does not report its state" : "is unreachable"}. Reason: ${problem}.`,
+        (server) =>
+          server.problem !== undefined &&
+          server.reportedRole === undefined &&
+          !isHidden(server, servers) &&
+          `${server.name} ${server.role === "unknown" ? "does not report its state" : "is unreachable"}. Reason: ${server.problem}.`,
       ),
   },
   {

@@ -1,10 +1,13 @@
 import { FourLetterWordRejectedError } from "../commands.ts";
-import { isServing } from "../health-rules.ts";
+import { isHidden, isServing } from "../health-rules.ts";
 import { NoEndpointError } from "../member.ts";
 import { hasAdminServer, type ServerDetails } from "./read-server.ts";
 
 /** The advice for members that were not read at all. */
 export const NAME_ALL = "Name all of them.";
+
+/** The advice for members that may serve, but cannot be reached under the addresses that the ensemble uses. */
+export const NAME_REACHABLE = "Name all members in --server, with addresses that work from here.";
 
 const hasMetrics = ({ numbers }: ServerDetails): boolean => "watch_count" in numbers;
 
@@ -40,6 +43,9 @@ export function* gapsOf(servers: readonly ServerDetails[]): Iterable<string> {
     if (reportedRole !== undefined) yield `${name}, which serves according to the other members: ${problem}.`;
     if (role === "unknown" && problem === undefined) yield `${name}. It has not responded yet.`;
   }
+  const hidden = servers.filter((server) => isHidden(server, servers)).map(({ name }) => name);
+  if (hidden.length > 0)
+    yield `${hidden.join(", ")}, which cannot be reached from here. A quorum serves. ${NAME_REACHABLE}`;
   const count = Math.max(0, ...serving.map(({ membership }) => membership?.servers.length ?? 0));
   if (count > servers.length) yield `${count - servers.length} of the ${count} members. ${NAME_ALL}`;
   else if (servers.length > 0 && servers.every(({ role }) => role === "follower" || role === "observer"))

@@ -3,12 +3,13 @@ import { forEachPaced, shared } from "../../base/pacing.ts";
 import { nameFromEphemerals, type SessionName } from "../applications/session-names.ts";
 import { hexOf } from "../commands.ts";
 import type { EnsembleMonitor } from "../ensemble-monitor.ts";
-import { reportedRoleOf } from "../health-rules.ts";
+import { isHidden, reportedRoleOf } from "../health-rules.ts";
 import { MONITOR_LIMITS } from "../limits.ts";
+import { LoopbackOnlyError } from "../member.ts";
 import type { MemberMonitor } from "../member-monitor.ts";
 import { type MonitorTime, REAL_TIME } from "../monitor-time.ts";
 import { readTraffic } from "../read-traffic.ts";
-import type { ConnectionSummary, MemberStatus } from "../types.ts";
+import type { ConnectionSummary, MemberFacts } from "../types.ts";
 import { type PathsBySession, readConnections, readEphemerals, readWatches } from "./read-sessions.ts";
 import { type Waits, waitsOf } from "./waits.ts";
 
@@ -103,7 +104,7 @@ export class InventoryReader {
         });
       });
     }
-    const statuses = monitors.map(({ status }) => status);
+    const statuses = monitors.map(({ facts }) => facts);
     return {
       connections,
       isListed: lists.some(Boolean),
@@ -179,17 +180,19 @@ export class InventoryReader {
   }
 }
 
-function isDown(status: MemberStatus, all: readonly MemberStatus[]): boolean {
-  return status.role === "unreachable" && reportedRoleOf(status, all) === undefined;
+function isDown(status: MemberFacts, all: readonly MemberFacts[]): boolean {
+  return status.role === "unreachable" && reportedRoleOf(status, all) === undefined && !isHidden(status, all);
 }
 
 function missing(what: string, word: string, monitors: readonly MemberMonitor[]): string[] {
-  const reasonOf = ({ status }: MemberMonitor): string =>
+  const reasonOf = ({ status, adminFailure }: MemberMonitor): string =>
     status.role === "unreachable"
       ? "it is unreachable"
       : status.role === "looking"
         ? "it is not serving clients"
-        : `enable its AdminServer, or add ${word} to 4lw.commands.whitelist`;
+        : adminFailure instanceof LoopbackOnlyError
+          ? "log in as a super user, or run the command on its machine"
+          : `enable its AdminServer, or add ${word} to 4lw.commands.whitelist`;
   return monitors.map(
     (monitor) => `The ${what} of ${monitor.member.name} are not listed: ${reasonOf(monitor)}.`,
   );

@@ -15,7 +15,7 @@ export interface ReportOptions {
 /** The text to print, and the exit code of a Nagios plugin: 0 for healthy, 1 for warnings, 2 for errors. */
 export function reportOf(
   target: string,
-  { findings, gaps, ofTarget }: Examination,
+  { findings, gaps, ofTarget, isIncomplete }: Examination,
   options: ReportOptions,
 ): { readonly text: string; readonly exitCode: number } {
   const kept = findings.filter(({ id }) => !options.ignore.includes(id));
@@ -26,7 +26,8 @@ export function reportOf(
   const exitCodeOf = (all: readonly Finding[]): number =>
     Math.max(0, ...all.map(({ id, level }) => (options.ignore.includes(id) ? 0 : EXIT_CODES[level])));
   const worst = exitCodeOf(findings);
-  const exitCode = exitCodeOf(ofTarget ?? findings);
+  const fails = isIncomplete && !options.ignore.includes("server-unreachable");
+  const exitCode = fails ? EXIT_CODES.error : exitCodeOf(ofTarget ?? findings);
   if (options.json) {
     // Scripts read the fix under its released name.
     const listed = shown.map(({ fix, ...finding }) => ({ ...finding, remedy: fix }));
@@ -39,7 +40,7 @@ export function reportOf(
     ...gaps.map((gap) => `Not examined: ${gap}`),
     worst === 0 ? verdictOf(subject, gaps.length) : `Found ${counts} in ${subject}.`,
   ];
-  if (worst !== exitCode)
+  if (worst > exitCode)
     lines.push(`The exit code describes only ${target}. With --cluster it covers all members.`);
   if (!options.advice && advice.length > 0)
     lines.push(`--advice shows ${counted(advice.length, "suggestion")}.`);

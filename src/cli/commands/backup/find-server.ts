@@ -23,11 +23,7 @@ export async function findServer(context: BackupContext): Promise<RemoteServer> 
 
 /** Returns the leader of the servers of `--admin`, or the standalone server. @throws BackupRejectedError */
 export function findLeader(context: BackupContext): Promise<RemoteServer> {
-  return firstThatWorks(context, async (server) => {
-    const leader = await server.leader();
-    await leader.checkpoint();
-    return leader;
-  });
+  return firstThatWorks(context, (server) => server.leader());
 }
 
 async function firstThatWorks(

@@ -69,15 +69,23 @@ export class RemoteServer implements Source {
     return typeof snapDir === "string" && typeof logDir === "string" ? { snapDir, logDir } : undefined;
   }
 
-  /** The server that accepts a restore: this one, or its leader. */
+  /** The server that accepts a restore: this one, or its leader. It has admitted us. */
   async leader(): Promise<RemoteServer> {
     const { is_leader: isLeader, leader_id: leaderId } = await this.#json(await this.#call("leader"));
-    if (isLeader !== false) return this;
+    if (isLeader !== false) return this.checkpoint().then(() => this);
     const { members = [] } = await this.#json(await this.#call("members"));
+    const own = members.find((member) => member.is_self && !member.is_observer);
+    const transfer = own && `run \`menagerie leader transfer ${own.server_id}\` first, or `;
+    const advice = `${transfer ?? ""}add the AdminServer of server ${leaderId} to --admin`;
     const url = members.find((member) => member.server_id === leaderId)?.admin_url;
     // The password must not travel over plain HTTP if the operator chose HTTPS.
-    if (url?.startsWith(this.#url.protocol)) return new RemoteServer(new URL(url), this.#identity);
-    throw this.#rejected(`is not the leader: add the AdminServer of server ${leaderId} to --admin`);
+    if (!url?.startsWith(this.#url.protocol)) throw this.#rejected(`is not the leader: ${advice}`);
+    const leader = new RemoteServer(new URL(url), this.#identity);
+    await leader.checkpoint().catch((error: Error) => {
+      if (!error.message.endsWith(NAME_THE_SERVER)) throw error;
+      throw this.#rejected(`is not the leader, and ${leader.name} cannot be reached from here: ${advice}`);
+    });
+    return leader;
   }
 
   /** Replaces all data by a snapshot, and returns the zxid of that change in hex. */

@@ -1,7 +1,7 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { listed } from "../../../actions/action-error.ts";
 import { BackupRejectedError } from "../../../backup/backup-rejected-error.ts";
-import { checkpointOf, positionText } from "../../../backup/checkpoint.ts";
+import { areUnrelated, checkpointOf, positionText } from "../../../backup/checkpoint.ts";
 import { mayBeSuccessor, zxidAboveClients } from "../../../backup/end-sessions.ts";
 import { counted } from "../../../backup/progress.ts";
 import { type RestoredData, restoreBackup } from "../../../backup/restore-backup.ts";
@@ -26,6 +26,8 @@ const BEFORE_THE_START =
   "In an ensemble, stop all members and give this data to each. Never start it beside members that have other data.";
 const SESSIONS_KEPT =
   "The backup's sessions are restored too. Restart their clients, or restore with --end-sessions instead.";
+const UNRELATED =
+  "This backup seems to be of another ensemble: none of its top-level znodes was created in the current tree.";
 const OLD_FILES =
   "The servers set their current snapshots and logs aside, and delete them when they need the space. " +
   "To keep the current data, back it up first.";
@@ -79,6 +81,7 @@ async function intoEnsemble(context: BackupContext, at: PointInTime | undefined)
   previewRules(current, database, context);
   await requireAcceptedSize(database, leader);
   await printChanges(current, database, context);
+  if (areUnrelated(current, database)) print(UNRELATED);
   print(OLD_FILES);
   if (flags.dryRun) return unchanged(context, exitCodeOf(data));
   if (!flags.yes && !(await isConfirmed(context))) return unchanged(context, 1);

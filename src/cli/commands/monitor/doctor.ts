@@ -5,6 +5,7 @@ import { formatAddress } from "../../../client/connect-string.ts";
 import { BadInputError, type Examination, runChecks } from "../../../monitor/health/check.ts";
 import { examineServers, observeServers } from "../../../monitor/health/examine-servers.ts";
 import type { ServerFacts } from "../../../monitor/health/server-checks.ts";
+import { isHidden } from "../../../monitor/health-rules.ts";
 import { isApache } from "../../../monitor/server-state.ts";
 import {
   type DifferenceReport,
@@ -114,6 +115,7 @@ async function examine(
       findings: [...live.findings, ...rules.findings],
       gaps: [...live.gaps, ...rules.gaps],
       ...(isProbe && { ofTarget: examineLive(named).findings }),
+      ...(flags.cluster && servers.some((server) => isHidden(server, servers)) && { isIncomplete: true }),
     };
   }
   if (/(^|[\\/])(log|snapshot)\.[0-9a-f]+(\.\w+)?$/.test(target))

@@ -1,8 +1,9 @@
 import { formatTable } from "../../../base/table.ts";
+import type { ConnectOptions } from "../../../client/options.ts";
 import { EnsembleMonitor } from "../../../monitor/ensemble-monitor.ts";
-import type { OtherMembers } from "../../../monitor/find-members.ts";
-import { NAME_ALL } from "../../../monitor/health/gaps.ts";
-import { isServing } from "../../../monitor/health-rules.ts";
+import type { LocatedMember, OtherMembers } from "../../../monitor/find-members.ts";
+import { NAME_ALL, NAME_REACHABLE } from "../../../monitor/health/gaps.ts";
+import { hasHiddenMembers, isServing, votersInSyncIfFewer } from "../../../monitor/health-rules.ts";
 import type { Member } from "../../../monitor/member.ts";
 import { readByFourLetterWords, znodeCountOf } from "../../../monitor/read-status.ts";
 import { memberAt } from "../../../monitor/remote-member.ts";
@@ -10,7 +11,7 @@ import { roundTripText } from "../../../monitor/round-trip-text.ts";
 import type { HealthFinding, MemberStatus, Overview } from "../../../monitor/types.ts";
 import { printable } from "../../../tools/printable.ts";
 import { CliExit } from "../../frame/cli-error.ts";
-import { serverOf } from "../../frame/connection.ts";
+import { connectOptionsOf, serverOf } from "../../frame/connection.ts";
 import type { Invocation } from "../../frame/definition.ts";
 import type { AdminFlags } from "../../frame/flags.ts";
 import { accessEnsemble, reportBadInput } from "../../frame/members.ts";
@@ -39,40 +40,38 @@ export function ensembleStatus(invocation: Invocation<StatusFlags>): Promise<num
     const { ensemble, client } = await accessEnsemble(serverOf(flags, variables), flags, variables, {
       warn: output.err,
       opensSession: isCluster,
+      login: () => connectOptionsOf(flags, variables),
     });
     const everybody = await ensemble.all();
-    const readOthers = (): Promise<MemberStatus[]> => {
-      const readings = (isCluster ? [] : (ensemble.found?.others ?? [])).map(async (server) => {
-        const member = memberAt({ ...server, adminUrl: undefined }, client, OTHERS_TIMEOUT_MS);
-        const reading = await readByFourLetterWords({
-          ...member,
-          word: async (word) => (word === "srvr" ? member.word(word) : ""),
-        });
-        return { ...reading, name: member.name, address: member.address, serverId: server.id };
-      });
-      return Promise.all(readings);
-    };
     const [{ members, findings, gaps }, others] = await Promise.all([
       overviewOf(isCluster ? everybody : ensemble.named),
-      readOthers(),
-    ]);
+      readOthers(isCluster ? [] : (ensemble.found?.others ?? []), client),
+    ]).finally(() => ensemble.close());
     const all = [...members, ...others];
     const gap = gapOf(ensemble.found, members);
-    const isDegraded = !all.every(isServing) || findings.some(({ id }) => id === "voters-missing");
+    // A leader that was not read at all proves nothing about the unreachable members.
+    const isHidden = ensemble.found?.unlocated.length === 0 && hasHiddenMembers(all);
+    const mayServe = (member: MemberStatus): boolean => isHidden && member.role === "unreachable";
+    const isDegraded =
+      !all.every((each) => isServing(each) || mayServe(each)) ||
+      findings.some(({ id }) => id === "voters-missing") ||
+      (isHidden && votersInSync(all) !== undefined);
     const isHealthy = members.every(isServing) && !(isCluster && (isDegraded || gap !== undefined));
+    const isComplete = gap === undefined && !isHidden;
     const states = all.map((each) => ({
       address: each.address,
       serverId: each.serverId,
       serving: isServing(each),
+      ...(mayServe(each) && { mayServe: true }),
     }));
     const json = {
       healthy: isHealthy,
       degraded: isDegraded,
-      verdict: verdictOf(findings, gaps.length === 0 && gap === undefined),
+      verdict: verdictOf(findings, gaps.length === 0 && isComplete),
       members,
       findings,
       gaps,
-      ensemble: { complete: gap === undefined, members: states },
+      ensemble: { complete: isComplete, members: states },
     };
     const lines = [
       ...tableOf(members),
@@ -81,14 +80,43 @@ export function ensembleStatus(invocation: Invocation<StatusFlags>): Promise<num
       ...historyLines(members),
       ...findings.map((finding) => findingLine(finding, members.length === 1)),
       // The lines below describe the other members.
-      ...gaps.filter((each) => !each.endsWith(NAME_ALL)).map((each) => `Not examined: ${each}`),
-      ...summaryOf(all, others),
+      ...gaps
+        .filter((each) => !each.endsWith(NAME_ALL) && !each.endsWith(NAME_REACHABLE))
+        .map((each) => `Not examined: ${each}`),
+      ...(isHidden ? hiddenSummaryOf(all, others, isDegraded) : summaryOf(all, others)),
       ...(gap === undefined ? [] : [gap]),
       ...(findings.length === 0 ? [] : ["menagerie doctor explains each finding, and what to do."]),
     ];
     printResult(invocation, json, lines.map(printable));
     return isHealthy ? CliExit.ok : CliExit.failed;
   });
+}
+
+/** Reads the members that the command line does not name, as cheaply as possible. */
+async function readOthers(
+  servers: readonly LocatedMember[],
+  client: ConnectOptions,
+): Promise<MemberStatus[]> {
+  const read = async (server: LocatedMember, words: readonly string[]): Promise<MemberStatus> => {
+    const member = memberAt({ ...server, adminUrl: undefined }, client, OTHERS_TIMEOUT_MS);
+    const reading = await readByFourLetterWords({
+      ...member,
+      word: async (word) => (words.includes(word) ? member.word(word) : ""),
+    });
+    return { ...reading, name: member.name, address: member.address, serverId: server.id };
+  };
+  const others = await Promise.all(servers.map((server) => read(server, ["srvr"])));
+  const at = others.findIndex(({ role }) => role === "leader");
+  // The leader knows whether an unreachable member follows it.
+  if (at >= 0 && others.some(({ role }) => role === "unreachable"))
+    others[at] = await read(servers[at]!, ["srvr", "mntr"]);
+  return others;
+}
+
+/** How many voters the leader has in sync, if it was read and misses some. */
+function votersInSync(all: readonly MemberStatus[]): number | undefined {
+  const leader = all.find(({ role }) => role === "leader");
+  return leader && votersInSyncIfFewer(leader);
 }
 
 function overviewOf(members: readonly Member[]): Promise<Overview> {
@@ -153,19 +181,35 @@ function historyLines(members: readonly MemberStatus[]): string[] {
 /** It names no role, because scripts search the output for the role of the server that they have named. */
 function summaryOf(all: readonly MemberStatus[], others: readonly MemberStatus[]): string[] {
   const serving = all.filter(isServing).length;
-  const states = others.map((member) => {
-    const state = isServing(member)
-      ? "serves"
-      : member.problem
-        ? `does not answer (${member.problem})`
-        : "does not serve";
-    return `Server ${member.serverId} at ${member.address} ${state}.`;
-  });
+  const states = others.map((member) => stateLine(member, "does not answer"));
   if (serving < all.length && all.length > 1)
     return [`The ensemble is degraded: ${serving} of ${all.length} members serve.`, ...states];
   return others.length === 0
     ? []
     : [`All ${all.length} members serve. --cluster shows the details.`, ...states];
+}
+
+function hiddenSummaryOf(
+  all: readonly MemberStatus[],
+  others: readonly MemberStatus[],
+  isDegraded: boolean,
+): string[] {
+  const hidden = all.filter(({ role }) => role === "unreachable").length;
+  const state = isDegraded ? "The ensemble is degraded, but a quorum serves" : "A quorum serves";
+  return [
+    `${state}. ${hidden} of ${all.length} members cannot be reached from here.`,
+    ...others.map((member) => stateLine(member, "cannot be reached from here")),
+    NAME_REACHABLE,
+  ];
+}
+
+function stateLine(member: MemberStatus, silence: string): string {
+  const state = isServing(member)
+    ? "serves"
+    : member.problem
+      ? `${silence} (${member.problem})`
+      : "does not serve";
+  return `Server ${member.serverId} at ${member.address} ${state}.`;
 }
 
 /** Why the members may not all have been checked. */

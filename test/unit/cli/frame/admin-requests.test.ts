@@ -159,7 +159,10 @@ describe("the source of a backup", () => {
   });
 
   test("leads to its leader with the same identity, but never to another protocol", async () => {
-    const leader = await adminServer({ restore: [200, { warnings: ["mind"] }, { restore_zxid: "0x5" }] });
+    const leader = await adminServer({
+      backup: [200, {}, { "backup-checkpoint": "{}" }],
+      restore: [200, { warnings: ["mind"] }, { restore_zxid: "0x5" }],
+    });
     const followerOf = (admin_url: string) =>
       remote({
         leader: [200, { is_leader: false, leader_id: 2 }],
@@ -169,7 +172,7 @@ describe("the source of a backup", () => {
       zxid: "0x5",
       warnings: ["mind"],
     });
-    expect(leader.requests).toEqual(["/restore ip snapshot"]);
+    expect(leader.requests).toEqual(["/backup?part=checkpoint ip", "/restore ip snapshot"]);
     await expect((await followerOf(leader.url.replace("http", "https"))).leader()).rejects.toMatchObject(
       rejection("of server 2 to --admin"),
     );

@@ -91,6 +91,16 @@ test.each([20, 21])(
   },
 );
 
+test.each([
+  [1, [A, createBody("/b")], false],
+  [2, [A], true],
+  [2, [], false],
+])("a preview against epoch %i with %j warns of another ensemble: %s", async (epoch, bodies, warns) => {
+  const { run } = await backupOf([A]);
+  serve(epoch, bodies);
+  expect((await run("restore", { dryRun: true })).includes("another ensemble")).toBe(warns);
+});
+
 test("old logs in --data-log-dir stop even a dry run", async () => {
   const { run, disk } = await backupOf([A]);
   disk.put("/logs/version-2/log.1", bytes("x"));

@@ -60,13 +60,14 @@ test.each([
   });
 });
 
-test("list marks only serving members as behind, and reports that no more may fail", async () => {
+test("list marks only serving members as behind, and does not call the leader of its followers down", async () => {
   expect(JSON.parse((await run("list --json", "VVvb")).out)).toMatchObject({
     voters: 3,
     tolerates: 0,
     members: [false, false, false, true].map((isBehind) => ({ isBehind })),
   });
+  // The followers have a leader, so the silent voter serves.
   expect((await run("list", "VVvb")).out).toMatch(
-    /unreachable +- .*follower, behind +0x63.*0 more may fail/s,
+    /not reachable from here +- .*follower, behind +0x63.*a quorum serves/s,
   );
 });
