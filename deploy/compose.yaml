@@ -1,14 +1,20 @@
 # Three servers on one machine, for development. In a checkout, `npm run compose` builds and starts them.
 #
 # Clients on the host connect to 127.0.0.1:2181,127.0.0.1:2182,127.0.0.1:2183, and other services of this project to
-# zoo1:2181,zoo2:2181,zoo3:2181. The dashboard is at http://127.0.0.1:8080/. There is no login, so the ports are
-# published only on loopback.
+# zoo1:2181,zoo2:2181,zoo3:2181. The dashboard is at http://127.0.0.1:8080/.
+#
+# There is no login: whoever reaches a port can change and restore all data. Publish the ports only on loopback. Before
+# Docker 28, other machines on the local network can reach even those.
 name: menagerie
 
 # Without client ports in these lines, a client that follows the membership keeps the addresses of the host.
 x-settings: &settings
   ZOO_SERVERS: server.1=zoo1:2888:3888 server.2=zoo2:2888:3888 server.3=zoo3:2888:3888
-  ZOO_CFG_EXTRA: clientPort=2181 quorumListenOnAllIPs=true
+  # The admin settings are those of `npm start`. A caller on the host arrives from the bridge, but counts as local.
+  ZOO_CFG_EXTRA: >-
+    clientPort=2181 quorumListenOnAllIPs=true history.recordClients=true
+    admin.publishedOnLoopback=true admin.trustLocalCallers=true admin.rateLimiterIntervalInMS=0
+    admin.memberUrls=1=http://zoo1:8080,2=http://zoo2:8081,3=http://zoo3:8082
   ZOO_INIT_LIMIT: "10"
   ZOO_SYNC_LIMIT: "5"
   ZOO_AUTOPURGE_PURGEINTERVAL: "1"
@@ -17,17 +23,16 @@ x-settings: &settings
 x-member: &member
   build: { context: .., dockerfile: deploy/Dockerfile }
   restart: unless-stopped
-  # The weight of one processor, when the machine is busy.
-  cpu_shares: 1024
   stop_grace_period: 30s
   # A member is healthy while it serves in a quorum.
   healthcheck:
-    test: curl --fail --silent --noproxy 127.0.0.1 http://127.0.0.1:8080/health/ready
+    test: curl --fail --silent --noproxy 127.0.0.1 http://127.0.0.1:$$((8079 + $$ZOO_MY_ID))/health/ready
     interval: 5s
     timeout: 5s
     retries: 3
     start_period: 60s
 
+# Each AdminServer has the same port inside and outside, so that the commands on the host find it.
 services:
   zoo1:
     <<: *member
@@ -43,7 +48,8 @@ services:
     environment:
       <<: *settings
       ZOO_MY_ID: "2"
-    ports: ["127.0.0.1:2182:2181", "127.0.0.1:8081:8080"]
+      SERVER_JVMFLAGS: -Dzookeeper.admin.serverPort=8081
+    ports: ["127.0.0.1:2182:2181", "127.0.0.1:8081:8081"]
     volumes: ["data2:/data", "datalog2:/datalog"]
   zoo3:
     <<: *member
@@ -51,7 +57,8 @@ services:
     environment:
       <<: *settings
       ZOO_MY_ID: "3"
-    ports: ["127.0.0.1:2183:2181", "127.0.0.1:8082:8080"]
+      SERVER_JVMFLAGS: -Dzookeeper.admin.serverPort=8082
+    ports: ["127.0.0.1:2183:2181", "127.0.0.1:8082:8082"]
     volumes: ["data3:/data", "datalog3:/datalog"]
 
 volumes:

@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { run } from "../deployment/support/run.ts";
 import { spawnChild } from "../support/processes/spawn-child.ts";
+import { expectClosedToOtherPages, localSeat, QUICKSTART, takeTour } from "../support/tour.ts";
 import { eventually, IMAGE, TAG } from "./support/cluster.ts";
 import { nodeFile } from "./support/control-plane.ts";
 import { LoadWriter } from "./support/writer.ts";
@@ -50,6 +51,16 @@ test("one command builds and starts three members, with ports only on loopback",
   writer = await LoadWriter.start(SERVERS.join(), {});
   await writer.verify(SERVERS);
   expect((await shell("podman port --all")).match(/(?<=-> ).*(?=:)/g)).toEqual(Array(6).fill("127.0.0.1"));
+});
+
+test("the tour works from the host, and a page of another origin cannot write", async () => {
+  await writer.stop();
+  const variable = /^export MENAGERIE_SERVER=.*/m.exec(QUICKSTART)![0];
+  const seat = localSeat(cwd, variable);
+  await shell(`${COMPOSE} exec -T zoo1 menagerie leader transfer 3`);
+  expect(await takeTour(seat)).toEqual([]);
+  await expectClosedToOtherPages(seat);
+  writer = await LoadWriter.start(SERVERS.join(), {});
 });
 
 test.each(MEMBERS)(

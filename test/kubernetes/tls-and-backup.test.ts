@@ -10,7 +10,7 @@ import { stopProcess } from "../interop/tools/deployment.ts";
 import { bytesWrittenByIoThreads } from "../support/processes/thread-output.ts";
 import { eventually, hostOf, KubeCluster } from "./support/cluster.ts";
 import { NODE_ADDRESS } from "./support/control-plane.ts";
-import { expectPodCommands } from "./support/pod-commands.ts";
+import { expectPodCommands, tourInPod } from "./support/pod-commands.ts";
 import { LoadWriter } from "./support/writer.ts";
 
 const S3 = `${NODE_ADDRESS}:9000`;
@@ -191,3 +191,6 @@ test("a lost volume of the restored release is filled by the leader, not by the 
   expect(cluster.logOf("copy-0")).toContain("the other servers know an ensemble");
   expect(await childrenAt(serversOf("copy")[0]!, "/")).toContain("after-restore");
 });
+
+// The tour's restore ends all sessions, so it comes after the tests with a writer.
+test("the quickstart's tour works in a follower's pod", () => tourInPod(cluster, "copy"));

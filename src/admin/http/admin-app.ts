@@ -14,7 +14,7 @@ import { type AdminTls, serveHttps } from "./https.ts";
 import { JsonMap, type JsonValue, jsonPieces } from "./json.ts";
 import { ADMIN_LIMITS_DEFAULT, type AdminLimits } from "./limits.ts";
 import { limitBodyTime, setIdleTimeout, uploadOf } from "./request-body.ts";
-import { isLocalProgram } from "./request-origin.ts";
+import { isLocalProgram, markAsPublished } from "./request-origin.ts";
 import { responseBody } from "./response-body.ts";
 import { type CommandCall, runCommand } from "./run-command.ts";
 
@@ -33,6 +33,8 @@ export interface AdminAppOptions extends AdminServices {
   readonly idleTimeoutMs: number;
   /** `IPAuthenticationProvider.usexforwardedfor`: the caller's address is the last one of X-Forwarded-For. */
   readonly trustsForwardedFor: boolean;
+  /** `admin.publishedOnLoopback`. */
+  readonly isPublishedOnLoopback?: boolean;
   /** Resolves one event-loop turn later, so that a long response does not keep requests waiting. */
   readonly nextTurn: () => Promise<void>;
   readonly limits?: AdminLimits;
@@ -61,6 +63,7 @@ export async function createAdminApp(options: AdminAppOptions): Promise<FastifyI
   app.server.prependListener("request", (request, response) =>
     limitBodyTime(request, response, limits.requestTimeoutMs),
   );
+  if (options.isPublishedOnLoopback) app.server.prependListener("request", markAsPublished);
   if (api !== undefined) {
     app.server.maxConnections += api.readersMax;
     const isApiPath = (path: string) => `${path}/`.startsWith("/v1/") && !isCommandPath(path, options);

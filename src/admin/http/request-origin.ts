@@ -25,6 +25,16 @@ const IP_ADDRESS = /^(\d+\.\d+\.\d+\.\d+|\[[0-9a-f:.]+\])$/;
 const LOOPBACK = /^(localhost|(::ffff:)?127\.\d+\.\d+\.\d+|::1|\[::1\])$/;
 const PROXY_HEADERS = ["forwarded", "x-forwarded-for", "x-real-ip", "via"];
 
+const PUBLISHED = new WeakSet<IncomingMessage>();
+
+/**
+ * Records that the request has come through a port that is published on loopback. Its source is then the address of the
+ * container's bridge, and says nothing. The checks of its headers still apply.
+ */
+export function markAsPublished(request: IncomingMessage): void {
+  PUBLISHED.add(request);
+}
+
 /** Whether the request names this server in a way that another site cannot have arranged by DNS rebinding. */
 export function hasKnownHost(request: IncomingMessage, allowedHosts: readonly string[]): boolean {
   const name = hostNameOf(request);
@@ -38,7 +48,7 @@ export function hasKnownHost(request: IncomingMessage, allowedHosts: readonly st
  */
 export function isLocal(request: IncomingMessage): boolean {
   return (
-    LOOPBACK.test(request.socket.remoteAddress ?? "") &&
+    (PUBLISHED.has(request) || LOOPBACK.test(request.socket.remoteAddress ?? "")) &&
     LOOPBACK.test(hostNameOf(request)) &&
     PROXY_HEADERS.every((name) => request.headers[name] === undefined)
   );

@@ -167,6 +167,13 @@ export const adminOptions = {
     default: false,
     since: "Menagerie 0.2",
   }),
+  /** For development in a container: any request for `localhost` counts as local, whatever its source address. */
+  isPublishedOnLoopback: passThrough({
+    key: "admin.publishedOnLoopback",
+    type: bool(),
+    default: false,
+    since: "Menagerie 0.9",
+  }),
   /** The certificate subject, such as `CN=admin`, that alone may change the ACL of `/` in a new ensemble. */
   initialAdministrator: passThrough({
     key: "admin.initialAdministrator",

@@ -46,6 +46,7 @@ export async function startAdmin(context: AdminContext): Promise<AdminServer & R
     port,
     commandUrl,
     idleTimeoutMs,
+    isPublishedOnLoopback: config.admin.isPublishedOnLoopback,
     trustsForwardedFor: config.auth.trustsForwardedFor,
   }).catch((error) => {
     stop();

@@ -269,7 +269,7 @@ export class Deployment {
     ];
     // The host has checked the generated file, which the operator never sees.
     const located = (text: string): string =>
-      text.replace(/\bzoo\.cfg line (\d+)/g, (_, line: string) => {
+      text.replace(/(?:\bzoo\.cfg |(?<=^|\b(?:warn|info|error): ))line (\d+)/gm, (_, line: string) => {
         const [key = ""] = settingsIn(files[CONFIG_FILE]!.split("\n")[Number(line) - 1]).keys();
         return this.files.placeOf(key, host) ?? "the generated zoo.cfg";
       });

@@ -3,7 +3,7 @@ import { withoutSecret } from "./host-changes.ts";
 import { settingsAmong } from "./host-state.ts";
 
 const NOT_TRUE = "(?!true$)";
-/** The settings that admit more than those of `init` do, as `key=value` with an empty value for a deletion. */
+/** The settings that admit or risk more than those of `init` do, as `key=value` with an empty value for a deletion. */
 const OPENINGS: readonly (readonly [setting: string, effect: string])[] = [
   ["clientPort=.|client.portUnification=true", "admits clients without TLS or a certificate"],
   ["ssl.clientAuth=(none|want)", "admits clients without a certificate"],
@@ -16,6 +16,7 @@ const OPENINGS: readonly (readonly [setting: string, effect: string])[] = [
     `admin.(forceHttps|needClientAuth)=${NOT_TRUE}|admin.portUnification=true`,
     "opens the admin port to callers without a certificate",
   ],
+  ["admin.publishedOnLoopback=true", "lets any caller claim to be on the server's machine"],
   ["admin.admitAllCallers=true", "lets any caller download or replace the data"],
   [
     "metricsProvider.(httpPort=\\d|ssl.need.client.auth=false)",
@@ -30,9 +31,10 @@ const OPENINGS: readonly (readonly [setting: string, effect: string])[] = [
   ["ssl.(quorum.)?(server.)?trustStore.location=", "changes which CAs are trusted"],
   ["ssl.(quorum.)?crl.location=$", "admits revoked certificates"],
   ["4lw.commands.whitelist=.*(\\*|dump|wch[cp]|envi)", "shows paths or the environment to every client"],
+  ["forceSync=no", "lets a power failure lose acknowledged writes"],
 ];
 
-/** What the plan says about a change of a host's files that opens access. */
+/** What the plan says about a change of a host's files that opens access or risks data. */
 export function accessWarnings(before: HostFiles, after: HostFiles): string[] {
   const old = effectiveSettings(before);
   const next = effectiveSettings(after);

@@ -23,6 +23,11 @@ export const EXCEPTIONS: readonly Exception[] = [
     command: "npm install && npm test",
     why: "is what runs this test",
   },
+  ...["menagerie member list", "menagerie leader transfer"].map((command) => ({
+    page: "docs/getting-started/quickstart.md",
+    command,
+    why: "needs an ensemble; test/scenario/starts runs it",
+  })),
   {
     page: "docs/guides/applications.md",
     command: "menagerie apps /shop",
@@ -107,6 +112,10 @@ export const EXCEPTIONS: readonly Exception[] = [
     "kubectl exec zk-0 -- menagerie leader transfer",
     "kubectl exec zk-0 -- menagerie backup /tmp/backup",
     "kubectl cp zk-0:/tmp/backup backup",
+    "kubectl port-forward zk-0 2181 8080",
+    "(umask 077 && kubectl exec zk-0 -- cat /conf/client.jaas > admin.jaas)",
+    "export CLIENT_JVMFLAGS=-Djava.security.auth.login.config=$PWD/admin.jaas",
+    `PASSWORD=$(kubectl get secret zk-auth --output 'go-template={{index .data "admin-password" | base64decode}}')`,
   ].map((command) => ({ page: "docs/guides/kubernetes.md", command, why: CLUSTER })),
   ...[
     "npm run compose",
@@ -214,7 +223,7 @@ export const EXCEPTIONS: readonly Exception[] = [
   {
     page: "docs/guides/install.md",
     command:
-      "docker run --detach --name zookeeper --restart on-failure --cpu-shares 1024 -p 2181:2181 -v zk-data:/data -v zk-datalog:/datalog menagerie",
+      "docker run --detach --name zookeeper --restart on-failure -p 2181:2181 -v zk-data:/data -v zk-datalog:/datalog menagerie",
     why: DOCKER,
   },
   {

@@ -29,13 +29,14 @@ export function nodeFile(name: string): string {
 export class ControlPlane {
   readonly #config = parse(readFileSync(nodeFile("kubeconfig"), "utf8"));
   readonly #agent = new Agent({ keepAlive: true, ca: readFileSync(nodeFile("apiserver.crt")) });
-  readonly #env: NodeJS.ProcessEnv;
+  /** The environment in which kubectl and Helm reach this namespace. */
+  readonly env: NodeJS.ProcessEnv;
 
   constructor(directory: string) {
     const file = join(directory, "kubeconfig");
     this.#config.contexts[0].context.namespace = NAMESPACE;
     writeFileSync(file, JSON.stringify(this.#config), { mode: 0o600 });
-    this.#env = { PATH: process.env.PATH, HOME: directory, KUBECONFIG: file };
+    this.env = { PATH: process.env.PATH, HOME: directory, KUBECONFIG: file };
   }
 
   /** Sends a request. A path without a leading slash is a core resource of the namespace. */
@@ -66,7 +67,7 @@ export class ControlPlane {
   /** Resolves with the output of a program, and rejects if it fails. The variable HELM can name another Helm. */
   async run(program: "helm" | "kubectl" | "bash", ...args: string[]): Promise<string> {
     const file = (program === "helm" && process.env.HELM) || program;
-    const result = promisify(execFile)(file, args, { env: this.#env, cwd: REPOSITORY });
+    const result = promisify(execFile)(file, args, { env: this.env, cwd: REPOSITORY });
     return (await result.catch(({ message, stdout }) => Promise.reject(new Error(message + stdout)))).stdout;
   }
 

@@ -1,6 +1,23 @@
 import { type ConnectOptions, connect } from "menagerie";
 import { expect } from "vitest";
-import type { KubeCluster } from "./cluster.ts";
+import { takeTour } from "../../support/tour.ts";
+import { GUIDE, type KubeCluster } from "./cluster.ts";
+
+/** Takes the tour in a follower's pod, as the guide describes it. */
+export async function tourInPod(cluster: KubeCluster, release = "zk"): Promise<void> {
+  const { id } = (await cluster.members(release)).findLast(({ state }) => state === "follower")!;
+  const advice = await takeTour({
+    command: (line) => ["kubectl", "exec", `${release}-${id - 1}`, "--", "bash", "-c", `cd /tmp && ${line}`],
+    options: { env: cluster.api.env },
+    curlOptions: /`(--user "admin:\$\(cat .*?)`/.exec(GUIDE)![1]!,
+    signIn: {
+      scheme: "sasl",
+      user: "admin",
+      password: (await cluster.secret(`${release}-auth`))["admin-password"],
+    },
+  });
+  expect(advice).toEqual([`menagerie leader transfer ${id}`]);
+}
 
 /** Runs the operator's commands without flags in the last follower's pod. They must see the clients of every server. */
 export async function expectPodCommands(

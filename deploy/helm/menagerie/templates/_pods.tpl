@@ -27,6 +27,7 @@ securityContext: {{- toYaml (.Values.securityContext | default dict) | nindent 2
 env:
   - { name: MENAGERIE_SERVER, value: {{ include "menagerie.seeds" . | quote }} }
   - { name: MENAGERIE_CLIENT_CONFIGURATION, value: /conf/client.properties }
+  - { name: MENAGERIE_ZKCLI, value: "true" }
   {{- if .Values.tls.enabled }}
   - { name: MENAGERIE_CA, value: /secrets/tls/ca.crt }
   - { name: MENAGERIE_CERT, value: /secrets/tls/tls.crt }

@@ -6,10 +6,8 @@ import {
   bracketed,
   CLIENT_CERTS,
   type EnsemblePlan,
-  folderOf,
   type PlannedServer,
   QUORUM_CERTS,
-  serverLine,
 } from "./ensemble-plan.ts";
 
 /** The line of admin.env with the connect string. */
@@ -44,13 +42,6 @@ export function nextSteps(plan: EnsemblePlan, hosts: readonly PlannedServer[], i
   const { directory, ports, backupTo } = plan;
   const path = (...names: string[]): string => shellWords(join(directory, ...names));
   const isLocal = isLoopback(hosts[0]!.name);
-  const start = isLocal
-    ? hosts.map((host) => `menagerie server ${path(folderOf(host), "zoo.cfg")} &`)
-    : [applyCommand(plan)];
-  const joins = hosts.flatMap((host) => [
-    `menagerie member add ${host.id} ${shellWords(serverLine(plan, host, "joining"))}`,
-    `menagerie member promote ${host.id} --wait 10m`,
-  ]);
   const block = (title: string, commands: readonly string[]): string =>
     `${title}\n${commands.map((command) => `  ${command}\n`).join("")}`;
   const count = plan.hosts.length;
@@ -59,26 +50,15 @@ export function nextSteps(plan: EnsemblePlan, hosts: readonly PlannedServer[], i
       isLocal
         ? "Start the servers:"
         : "Install Menagerie in /opt/menagerie on each host. Then install and start the servers over ssh:",
-      start,
+      [applyCommand(plan)],
     ),
-    block(
-      `As the administrator, ${isAdded && isLocal ? "add them one at a time and check" : "check"} the ensemble:`,
-      [
-        `. ${path("admin.env")}`,
-        ...(isAdded && isLocal ? joins : []),
-        "menagerie status --cluster",
-        "menagerie doctor",
-      ],
-    ),
+    block("As the administrator, check the ensemble:", [
+      `. ${path("admin.env")}`,
+      "menagerie status --cluster",
+      "menagerie doctor",
+    ]),
     ...(isAdded
-      ? [
-          "Add the new hosts to the connect strings of your clients.\n",
-          ...(isLocal
-            ? [
-                `If you have edited a server's own zoo.cfg, run this instead of the steps above: ${applyCommand(plan)}\n`,
-              ]
-            : []),
-        ]
+      ? ["Add the new hosts to the connect strings of your clients.\n"]
       : [
           block(
             "Give each application, and Prometheus, a certificate. The command prints the client's settings:",
