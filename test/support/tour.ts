@@ -92,8 +92,10 @@ export async function takeTour(seat: Seat): Promise<string[]> {
   await expectValue("three");
 
   await succeeds(seat, next("backup"));
+  await succeeds(seat, next("delete"));
   await succeeds(seat, next("undo"));
-  expect(await succeeds(seat, "menagerie ls --linearizable /")).not.toContain("tour");
+  await expectValue("three");
+  await succeeds(seat, next("set"));
   const advised = await followingAdvice(seat, next("restore"));
   await expectValue("three");
 
@@ -122,8 +124,10 @@ export async function expectClosedToOtherPages(seat: Seat): Promise<void> {
   ];
   for (const headers of ["-H 'origin: http://site.test'", "-H 'host: site.test'"])
     for (const request of requests) {
-      const line = curlLine(seat, `curl -o /dev/null -w '%{http_code}' ${headers} ${request}`);
-      expect(await succeeds(seat, line), line).toMatch(/^40[13]$/);
+      const line = curlLine(seat, `curl ${headers} ${request}`);
+      expect(await succeeds(seat, line), line).toMatch(
+        /"(FOREIGN|HOST|UNPROVEN)"|Auth info is missing|world:anyone is not enough/,
+      );
     }
 }
 

@@ -193,6 +193,7 @@ async function credentialsOf(
   known?: ProxyCredentials,
 ): Promise<ProxyCredentials> {
   const { tls, sasl, auth } = connectOptionsOf(flags, variables);
+  await requireUsableTls({ tls });
   if (flags.saslMovesOnly === true && sasl === undefined)
     throw unusable("--sasl-moves-only needs a SASL login: name a JAAS file in --client-configuration");
   // Each connection loads the current values, but that can neither remove a setting nor turn TLS on or off.
@@ -202,7 +203,6 @@ async function credentialsOf(
   }
   const read = { tls, sasl, auth };
   if (tls === undefined) return read;
-  await requireUsableTls(read);
   const { clientTlsOf } = await import("../../transport/dialling/dialer-tls.ts");
   await clientTlsOf(dialOptions(tls, (message) => log.warn({}, message))).catch(({ message }: Error) => {
     throw unusable(`the TLS options cannot be used: ${message}`);
