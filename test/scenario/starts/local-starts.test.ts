@@ -41,7 +41,7 @@ test("menagerie ensemble 3", async () => {
   expect(await takeTour(seat)).toEqual([]);
 });
 
-test("menagerie init on one machine, and a later change of a setting", async () => {
+test.each(inFullTier("menagerie init"))("%s on one machine, and a later change of a setting", async () => {
   const directory = directoryWith();
   const hosts = ["127.0.0.1", "127.0.0.2", "127.0.0.3"];
   const port = await freeBasePort([0, 1, 2, 3, 4]);
