@@ -6,6 +6,7 @@ import { directoryWith } from "../../support/cli/directories.ts";
 import { freeBasePort, freePort } from "../../support/free-port.ts";
 import { RunningProgram } from "../../support/processes/running-program.ts";
 import { REPOSITORY } from "../../support/repository/root.ts";
+import { inFullTier } from "../../support/suites/tiers.ts";
 import {
   expectClosedToOtherPages,
   localSeat,
