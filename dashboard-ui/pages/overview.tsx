@@ -223,7 +223,7 @@ function describeView(
   members: readonly MemberStatus[],
 ): string {
   if (safety?.state === "halted") return `Halted by server ${safety.server}, not serving clients`;
-  if (safety !== undefined) return "Stays out with its files untouched, not serving clients";
+  if (safety !== undefined) return "Refuses to join, keeps its files and serves no clients";
   if (role === "standalone") return "Standalone, without replication";
   if (role === "looking") return "No leader, not serving clients";
   if (role === "read-only") return "No leader, serving reads only";
@@ -242,7 +242,7 @@ function roundTrip(ms: number | undefined): string {
   return ms === undefined ? DASH : roundTripText(ms);
 }
 
-const SAFETY_STATES = { halted: ["Halted", "bad"], "staying-out": ["Stays out", "bad"] } as const;
+const SAFETY_STATES = { halted: ["Halted", "bad"], "staying-out": ["Refuses to join", "bad"] } as const;
 
 interface MemberCardProps {
   member: MemberStatus;

@@ -10,7 +10,7 @@ groups:
         annotations:
           condition: ensemble-halted
           summary: Server {{ $labels.server }} has halted {{ $labels.instance }} to protect data
-          description: A voter holds committed txns that the others lack, so no member serves. Delete no files. Compare the members with menagerie recover, and keep the history that loses least. To serve meanwhile without the missing txns, stop the server that causes the halt. See docs/guides/recovery.md.
+          description: A voter holds committed txns that the others lack, so no member serves. Delete no files. Compare the members with menagerie recover, and keep the lineage that loses least. To serve meanwhile without the missing txns, stop the server that causes the halt. See docs/guides/recovery.md.
       - alert: MenagerieServerStaysOut
         expr: menagerie_safety_state{state="staying-out"} == 1
         labels:
@@ -26,7 +26,7 @@ groups:
         annotations:
           condition: doubtful-txns
           summary: "{{ $labels.instance }}: A member has set aside txns that may have been acknowledged, and no operator has acknowledged that."
-          description: The ensemble serves without these txns, and clients may have been told that they succeeded. Read the txns with menagerie log --set-aside. Repeat the writes that matter, or return to that history with menagerie recover. Then run menagerie recover --acknowledge. See docs/guides/recovery.md.
+          description: The ensemble serves without these txns, and clients may have been told that they succeeded. Read the txns with menagerie log --set-aside. Repeat the writes that matter, or return to that lineage with menagerie recover. Then run menagerie recover --acknowledge. See docs/guides/recovery.md.
       - alert: MenagerieNoQuorum
         expr: menagerie_writable == 0 unless on (job, instance) menagerie_safety_state
         for: 30s

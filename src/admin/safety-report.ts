@@ -6,13 +6,13 @@ type SafetyState = SafetyStatus["state"];
 /** The least destructive next step in each state. No step changes a file before the operator has compared the data. */
 export const NEXT_STEPS: Readonly<Record<SafetyState | "doubtful", string>> = {
   halted:
-    "Delete no files. Compare the members with menagerie recover, and keep the history that loses least. To serve " +
+    "Delete no files. Compare the members with menagerie recover, and keep the lineage that loses least. To serve " +
     "meanwhile without the missing txns, stop the server that causes the halt. See docs/guides/recovery.md.",
   "staying-out":
     "Delete no files. Check dataDir, dataLogDir, myid and the server lines of all members, because the serving ones " +
     "may be the wrong ones. If all are right, compare the members with menagerie recover. See docs/guides/recovery.md.",
   doubtful:
-    "Read the txns with menagerie log --set-aside. Repeat the writes that matter, or return to that history with " +
+    "Read the txns with menagerie log --set-aside. Repeat the writes that matter, or return to that lineage with " +
     "menagerie recover. Then run menagerie recover --acknowledge. See docs/guides/recovery.md.",
 };
 

@@ -87,7 +87,7 @@ tls:
 
 # An upgrade cannot change these values.
 persistence:
-  # At least 1 GB plus five times the data. History uses what is left, and gives way when the volume is nearly full.
+  # At least 1 GB plus five times the data. History uses what is left, and is shortened when the volume is nearly full.
   size: 10Gi
   # The default is the cluster's default class. With "-", the claims have no class and bind to existing volumes.
   storageClass: ""
@@ -98,7 +98,7 @@ persistence:
     # The default is the class of the first volume.
     storageClass: ""
 
-# The tree's memory limit follows limits.memory. A default gives way to a lower limit or a higher request.
+# The tree's memory limit follows limits.memory. A default is adjusted to a lower limit or a higher request.
 resources:
   requests: { cpu: 500m, memory: 1Gi }
   limits: { memory: 1Gi }

@@ -58,7 +58,7 @@ const log = defineCommand<WithDataDir<LogListingOptions>>({
     {
       syntax: "--set-aside",
       description:
-        "print the operations that were set aside when they left the member's history, instead of its log",
+        "print the operations that were set aside when they left the member's lineage, instead of its log",
     },
     DATA_DIR,
     JSON_FLAG,
@@ -149,7 +149,7 @@ const recover = defineCommand<WithDataDir<RecoverCommandOptions>>({
     },
     {
       syntax: "--from <name>",
-      description: "with --keep, return to a history that the member has set aside, such as dropped.TIME",
+      description: "with --keep, return to a lineage that the member has set aside, such as dropped.TIME",
     },
     {
       syntax: "--acknowledge",

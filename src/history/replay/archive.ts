@@ -196,6 +196,6 @@ export class Archive {
 function rejectReusedZxids(previous: Segment | undefined, next: Segment): void {
   if (previous === undefined || next.first > previous.last || next.firstTimeMs <= previous.timeMsMax) return;
   throw new HistoryUnavailableError(
-    `${next.logName} uses the zxid ${zxidText(next.first)} for a second txn, so the files mix two different histories`,
+    `${next.logName} uses the zxid ${zxidText(next.first)} for a second txn, so the files mix two different lineages`,
   );
 }

@@ -36,7 +36,7 @@ export interface OwnReadings {
   readonly serverId: number;
   /** The role in which the server accepts clients, or null while it does not. */
   readonly role: string | null;
-  /** Set while the member is halted or stays out. */
+  /** Set while the member is halted or refuses to join. */
   readonly safety?: Labels | undefined;
   /** Null while the server has no current tree. */
   readonly highSequenceCounter: number | null;
@@ -81,7 +81,7 @@ export function stateMetrics(
     },
     {
       name: "menagerie_safety_state",
-      help: "1 while the member is halted or stays out, and absent otherwise (labels: state, reason, server, next_step)",
+      help: "1 while the member is halted or refuses to join, and absent otherwise (labels: state, reason, server, next_step)",
       type: "gauge",
       samples: readings.safety === undefined ? [] : [{ labels: readings.safety, value: 1 }],
     },

@@ -22,7 +22,7 @@ import { hexGuid, textOf } from "../shared/znode-path.ts";
 import { ACQUIRE_AS_STEP, LOCK, Lock } from "./lock.ts";
 
 export const SEMAPHORE = options({
-  /** The maximum number of leases held at once. All participants must use the same number. */
+  /** The maximum number of permits held at once. All participants must use the same number. */
   maxLeases: count.required(),
   ...LOCK.fields,
 });
@@ -47,7 +47,7 @@ interface Places {
  * @example
  * ```ts
  * const downloads = new Semaphore(zk, "/limits/downloads", { maxLeases: 2 });
- * await using lease = await downloads.acquire({ deadlineMs: 10_000 });
+ * await using permit = await downloads.acquire({ deadlineMs: 10_000 });
  * ```
  */
 export class Semaphore {
@@ -74,7 +74,7 @@ export class Semaphore {
     this.#guard = new Lock(client, this.#places.guard, { ...lock, onSuspended: "keep" });
   }
 
-  /** Waits for a free lease and resolves with a {@link Hold}, which the caller must release. */
+  /** Waits for a free permit and resolves with a {@link Hold}, which the caller must release. */
   async acquire(options: WaitOptions = {}): Promise<Hold> {
     const deadline = startDeadline(`the semaphore ${this.path}`, options, "Semaphore.acquire");
     return resumeAfterDenial(this.#client, deadline, () => this.#acquire(deadline));
@@ -96,8 +96,8 @@ export class Semaphore {
   }
 
   /**
-   * Acquires a lease if one is free and no other call is waiting for one. Otherwise resolves with undefined, which can
-   * also happen while another call is just taking a lease.
+   * Acquires a permit if one is free and no other call is waiting for one. Otherwise resolves with undefined, which can
+   * also happen while another call is just taking a permit.
    */
   async tryAcquire(options: WaitOptions = {}): Promise<Hold | undefined> {
     const deadline = startDeadline(`the semaphore ${this.path}`, options, "Semaphore.tryAcquire");
@@ -147,7 +147,7 @@ export class Semaphore {
     }
   }
 
-  /** Resolves with the number of leases currently held. */
+  /** Resolves with the number of permits currently held. */
   async held(options: WaitOptions = {}): Promise<number> {
     return this.#count(startDeadline(`the leases of ${this.path}`, options, "Semaphore.held"));
   }

@@ -129,7 +129,7 @@ export function planSeed(input: RecoveryInput, database: Database): RecoveryPlan
   const ahead = reports.find((report) => !isCoveredBy(database, report));
   if (ahead !== undefined) {
     throw new ToolkitError(
-      `Server ${ahead.id} has been in epoch ${ahead.highestEpoch}, so it may hold newer data than this seed of ` +
+      `Server ${ahead.id} has been in epoch ${ahead.highestEpoch}, so it may hold newer data than this recovery snapshot of ` +
         `epoch ${epochOf(zxid)}. Stop all members, and choose again with their current reports.`,
     );
   }

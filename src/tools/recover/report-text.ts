@@ -104,7 +104,7 @@ export function lossLines(subject: string, losses: readonly Loss[]): string[] {
 function describeLoss({ holder, txns, ranges, snapshotZxid, isDiverged }: Loss): string[] {
   const lines = [
     txns > 0 && `  ${counted(txns, "txn")} that server ${holder} can read: ${rangesText(ranges)}`,
-    isDiverged && `    The histories have diverged: server ${holder} has other txns under the same zxids.`,
+    isDiverged && `    The lineages have diverged: server ${holder} has other txns under the same zxids.`,
     snapshotZxid !== null &&
       `  an unknown number of txns that only the snapshot ${zxidText(snapshotZxid)} of server ${holder} holds`,
   ];

@@ -40,7 +40,9 @@ export function resolveSources(
       continue;
     }
     if (/(^|[\\/])(log|snapshot)\.[0-9a-f]+(\.\w+)?$/.test(path))
-      throw new ToolkitError(`${path} is a data file. Name its dataDir, or pass a seed with --seed.`);
+      throw new ToolkitError(
+        `${path} is a data file. Name its dataDir, or pass a recovery snapshot with --seed.`,
+      );
     const text = decodeText(readFileSync(path)).trim();
     if (text.startsWith("{") || path.endsWith(".json")) {
       remote.push(...parseReports(text, path));

@@ -130,7 +130,7 @@ it("a start and a purge free a disk that history and another program have filled
   await server.kill();
   writeFileSync(join(root, "other-program"), Buffer.alloc(freeBytes()));
   const { status, stdout, stderr } = purge();
-  expect([status, stderr]).toEqual([0, expect.stringContaining("history gave way")]);
+  expect([status, stderr]).toEqual([0, expect.stringContaining("so history was shortened")]);
   expect(stdout).toMatch(new RegExp(`^(Removing file: .*\\t${mount}/version-2/.*\\n)+$`));
   await server.start();
   expect(await writesIn(server.address)).toBe(writes);

@@ -42,10 +42,10 @@ export async function keptReport(
     forSpace.replaced.length > 0 &&
       `The disk was nearly full: deleted ${counted(forSpace.replaced.length, "set-aside file")} that a restore had replaced, or may have.`,
     forSpace.history.length > 0 &&
-      `The disk was nearly full, so history gave way: deleted ${counted(forSpace.history.length, "file")} despite history.keep.`,
+      `The disk was nearly full, so history was shortened: deleted ${counted(forSpace.history.length, "file")} despite history.keep.`,
     `Kept ${filesText(needed)} for recovery: -n keeps the newest ${snapRetainCount} intact snapshots and their logs.`,
     hasHistory &&
-      `Kept ${filesText(older)} for history, because of history.keep. They give way when the disk is nearly full.`,
+      `Kept ${filesText(older)} for history, because of history.keep. They are deleted when the disk is nearly full.`,
     expendable > 0 &&
       `Kept ${counted(expendable, "set")} of set-aside files, because they expire only after 7 days.`,
     manual > 0 && `Kept ${counted(manual, "set")} of set-aside files for your review: see menagerie recover.`,

@@ -73,7 +73,7 @@ export function joinsOrStaysOut(
 ): verdict is Join {
   if (verdict.kind === "join") return true;
   if (lineage !== undefined) lineage.rejection = verdict;
-  const advice = "Run `menagerie recover` to compare the members and choose a history";
+  const advice = "Run `menagerie recover` to compare the members and choose a lineage";
   end.ended(`${verdict.detail}. Nothing is discarded. ${advice}`);
   return false;
 }

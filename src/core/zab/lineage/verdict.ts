@@ -156,7 +156,7 @@ export function aheadOfEnsemble(
   objects: boolean,
 ): HistoryRejection {
   const detail =
-    `the history of server ${other.sid} (epoch ${other.currentEpoch}) lacks txn ${zxidText(missing)}, which server ` +
+    `the lineage of server ${other.sid} (epoch ${other.currentEpoch}) lacks txn ${zxidText(missing)}, which server ` +
     `${own.sid} holds and which may have been acknowledged to a client`;
   const fork = epochOf(lastShared(own, other));
   // An objection to an epoch that this member has too would halt the servers that share its history.

@@ -52,10 +52,10 @@ export class SafetyHalt {
       this.#confirmationTicks = validityTicks(this.#context);
       if (!isHalted) this.#show(machine.sid, tracker.rejection!.detail);
     } else if (this.#isVoter(from) && hasEpoch(tracker.lineage, start)) {
-      const missing = `committed txns that are missing from this history (epoch ${start.epoch})`;
+      const missing = `committed txns that are missing from this lineage (epoch ${start.epoch})`;
       this.#send(from, "halted", start);
       this.#show(from, `server ${from} holds ${missing}`);
-      if (!isHalted) step({ kind: "halt", reason: "the members have different histories" });
+      if (!isHalted) step({ kind: "halt", reason: "the members have different lineages" });
       this.#objectionTicks = validityTicks(this.#context);
     } else if (this.#isVoter(from) && hasEpoch(tracker.latest, start) && !isHalted) {
       // The epoch is not established yet, so a new election with the objector loses nothing.
@@ -69,7 +69,7 @@ export class SafetyHalt {
     this.#announce();
     if (this.#confirmationTicks > 0) this.#confirmationTicks--;
     if (this.#objectionTicks > 0 && --this.#objectionTicks === 0) {
-      ports.log.warn({}, "no running voter objects to this history any more: looking for a leader again");
+      ports.log.warn({}, "no running voter objects to this lineage any more: looking for a leader again");
       step({ kind: "resume" });
     }
     if (this.#objectionTicks + this.#confirmationTicks === 0) machine.lineage!.halt = undefined;

@@ -60,7 +60,7 @@ export const RECOVERY_CHECKS: readonly Check<DataFacts>[] = [
     level: "error",
     when: "The log has different transactions with the same zxid.",
     meaning: "Files of a backup or of another server were copied over existing data.",
-    fix: `On a standalone server, move the files of the unwanted history out of version-2. In an ensemble: ${RESYNC}`,
+    fix: `On a standalone server, move the files of the unwanted lineage out of version-2. In an ensemble: ${RESYNC}`,
     find: rejections("log-order"),
   },
   {

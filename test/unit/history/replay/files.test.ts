@@ -365,7 +365,7 @@ describe("many logs", () => {
       .map((zxid) => txn(zxid, createBody(`/m${zxid}`)))
       .map((each) => ({ ...each, header: { ...each.header, time: 99 * MINUTE } }));
     const files = new HistoryFixture().log(creates(1, 1)).log(creates(2, 3)).log(later);
-    await expect(loggedZxids(files.reader(), 0, 4)).rejects.toThrow("two different histories");
+    await expect(loggedZxids(files.reader(), 0, 4)).rejects.toThrow("two different lineages");
   });
 });
 

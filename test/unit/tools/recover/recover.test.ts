@@ -153,7 +153,7 @@ describe("the report states what each choice loses", () => {
 
   it("for different txns under the same zxid", async () => {
     const { stdout } = await recover([member(1).logAt(2_000_000), member(2).logAt(3_000_000)]);
-    expect(stdout).toContain("1 txn that server 2 can read: 0xa\n    The histories have diverged");
+    expect(stdout).toContain("1 txn that server 2 can read: 0xa\n    The lineages have diverged");
   });
 
   it("for txns that only a snapshot holds", async () => {
@@ -323,7 +323,7 @@ describe("nothing changes", () => {
       (fixture) => recover([fixture], { seed: member(2).path("snapshot.6"), yes: true }),
     ],
     [
-      "may hold newer data than this seed",
+      "may hold newer data than this recovery snapshot",
       async (fixture) =>
         recover([fixture, member(2).epochs(1001)], { seed: await seedOf(member(1)), yes: true }),
     ],
