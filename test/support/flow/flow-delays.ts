@@ -1,5 +1,6 @@
 // The delays of docs/internals/flow-control.md, and the ways in which they can end.
 import { expect } from "vitest";
+import { LARGE_REPLY_BYTES } from "../../../src/core/memory/memory-budget.ts";
 import type { LimitOptions } from "../../../src/core/pipeline/server-options.ts";
 import { ADMISSION_MS_MAX, SETUP_READS } from "../../../src/transport/admission/read-round.ts";
 import { override } from "../override.ts";
@@ -97,6 +98,17 @@ export const DELAYS: Readonly<Record<string, Delay>> = {
     end: ({ server, connection }) => server.gateway.setLeaving(connection.id, false),
   },
   Output: { begin: congest, applies: ({ connection }) => connection.flow.wait === "client" },
+  Memory: {
+    async begin({ server, client, clock }) {
+      client.send(create("/large", { data: "x".repeat(LARGE_REPLY_BYTES) }));
+      await clock.advance(20);
+      server.memory.socketBytes = server.memory.limitBytes;
+      server.output.check(true);
+      client.send(getData("/large"));
+    },
+    applies: ({ server, connection }) => server.output.isDelaying(connection.id),
+    end: ({ server }) => void (server.memory.socketBytes = 0),
+  },
   "Fair share": {
     limits: { sliceMicros: 1 },
     begin({ server, client }) {
