@@ -231,3 +231,154 @@ describe("the units in deploy/", () => {
     );
   });
 });
+
+describe("limited memory and a failing disk", () => {
+  const DATA = "/mnt/data";
+  const limit = (settings: string) => guest.run(`systemctl set-property --runtime zookeeper ${settings}`);
+  const journal = async () =>
+    guest.run(
+      `journalctl --sync; journalctl -o cat _SYSTEMD_INVOCATION_ID=${await property("InvocationID")}`,
+    );
+  const switchDisk = (target: string) =>
+    guest.run(`dmsetup load data --table "0 524288 ${target}"; dmsetup resume --nolockfs --noflush data`);
+
+  async function restart(): Promise<void> {
+    await guest.run("systemctl restart zookeeper");
+    await verifyAndWrite(session(PLAIN_PORT));
+  }
+
+  /** Writes until the server ends, and returns its log. */
+  async function writeUntilExit(zk: Client): Promise<string> {
+    const data = new Uint8Array(100_000);
+    const writing = (async () => {
+      for (;;) await zk.set("/writes", data);
+    })();
+    await expect(writing).rejects.toMatchObject({ name: "ConnectionError" });
+    await eventually("the server has ended", async () => (await property("ActiveState")) === "failed");
+    return journal();
+  }
+
+  /** A session that must not wait for the ended server when it closes. */
+  async function doomedSession(): Promise<Client> {
+    const zk = await session(PLAIN_PORT);
+    abandoned.push(zk);
+    return zk;
+  }
+  const abandoned: Client[] = [];
+
+  beforeAll(async () => {
+    await installPackage("current");
+    const script = `truncate -s 256M data.img; mkfs.ext4 -q -b 4096 -N 128 -m 0 -e remount-ro data.img
+      tar -cSz data.img | ssh guest 'tar -xz -C /var'
+      scp "$1" guest:`;
+    await guest.operate(script, join(import.meta.dirname, "support/watchers.mjs"));
+    const settings = `dataDir=${DATA} clientPort=${PLAIN_PORT} maxSessionTimeout=${DEADLINE_MS} maxClientCnxns=0`;
+    await guest.run(`id zookeeper || useradd --system zookeeper
+      systemctl stop menagerie-proxy zookeeper || true
+      modprobe -a loop dm-flakey
+      losetup /dev/loop0 /var/data.img
+      dmsetup create --noudevsync data --table "0 524288 linear /dev/loop0 0"
+      dmsetup mknodes
+      mount --mkdir /dev/mapper/data ${DATA}
+      chown zookeeper ${DATA}
+      install -d -o zookeeper /etc/zookeeper
+      printf '%s\\n' ${settings} admin.enableServer=false preAllocSize=1024 >/etc/zookeeper/zoo.cfg
+      rm -rf /etc/systemd/system.control
+      sed s/^Restart=.*/Restart=no/ ${UNITS}/zookeeper.service >/etc/systemd/system/zookeeper.service
+      systemctl daemon-reload`);
+    written = [];
+    await limit("MemoryMax=320M");
+    await restart();
+  });
+  afterAll(() => Promise.all(abandoned.map((zk) => zk.close())));
+
+  test("500 watchers of a large value all get it, within 320 MiB", async () => {
+    // The kernel's limit for all sockets grows with the machine. This is that of 16 GiB.
+    const output = await guest.run(`sysctl -q net.ipv4.tcp_mem="188000 251000 377000"
+      tc qdisc add dev lo root tbf rate 500mbit burst 256kb limit 16mb
+      node watchers.mjs ${PLAIN_PORT} 500 1 /sys/fs/cgroup/system.slice/zookeeper.service
+      tc qdisc delete dev lo root`);
+    const { replies, grownMib, peakMib } = JSON.parse(output);
+    expect(replies).toBe(500);
+    expect(grownMib, output).toBeLessThan(80);
+    expect(peakMib, output).toBeLessThan(0.92 * 320);
+    expect(await journal()).toContain("large reads wait");
+  });
+
+  test("a limit that is lowered or raised at run time takes effect", async () => {
+    const resize = async (from: number, to: number) => {
+      await limit(`MemoryMax=${to}M`);
+      const line = `the memory limit has changed from ${from} MiB to ${to} MiB`;
+      await eventually("the server has noticed", async () => (await journal()).includes(line));
+    };
+    await using zk = await session(PLAIN_PORT);
+    const create = (index: number) => zk.create(`/large-${index}`, { data: new Uint8Array(MIB / 2) });
+    for (let index = 0; index < 70; index++) await create(index);
+    // That leaves the tree 32 MiB, and it has 35.
+    await resize(320, 256);
+    await expect(create(70)).rejects.toMatchObject({ code: "APIERROR" });
+    expect(await journal()).toContain("the tree is full");
+    await zk.create("/lock", { mode: "ephemeral" });
+    await resize(256, 512);
+    await create(70);
+  });
+
+  test.each(["MemoryHigh=112M", "MemoryMax=112M"])(
+    "a large command stops itself under %s, although the machine has swap",
+    async (setting) => {
+      const output = await guest.run(`fallocate -l 256M /swap; chmod 600 /swap; mkswap -q /swap; swapon /swap
+        sysctl -q vm.swappiness=0
+        systemd-run --quiet --scope -p ${setting} \\
+          /opt/menagerie/bin/menagerie export / /tmp/export.json --server 127.0.0.1:${PLAIN_PORT} 2>&1 || true
+        swapoff /swap`);
+      expect(output).toMatch(/stopped unfinished .* memory limit of 112 MiB/);
+    },
+  );
+
+  test("a frozen disk lets reads go on, and the waiting write then succeeds", async () => {
+    await using writer = await session(PLAIN_PORT);
+    await using reader = await session(PLAIN_PORT);
+    await guest.run(`fsfreeze --freeze ${DATA}`);
+    const creating = writer.create("/frozen");
+    const threads = `/proc/${await property("MainPID")}/task/*/stat`;
+    await eventually("the write hangs", async () => (await guest.run(`cat ${threads}`)).includes(") D "));
+    expect((await reader.children("/")).children).not.toContain("frozen");
+    await guest.run(`fsfreeze --unfreeze ${DATA}`);
+    await creating;
+  });
+
+  test("a disk that fails its writes ends the server, and a power cut then loses nothing", async () => {
+    const zk = await doomedSession();
+    await switchDisk("flakey /dev/loop0 0 0 100 1 error_writes");
+    expect(await writeUntilExit(zk)).toMatch(/The disk is failing|mounted read-only/);
+    // The unmount cannot write what is still in the page cache.
+    await guest.run(`umount ${DATA}`);
+    await switchDisk("linear /dev/loop0 0");
+    await guest.run(`mount /dev/mapper/data ${DATA}`);
+    await restart();
+  });
+
+  test("a disk that turns read-only ends it too", async () => {
+    const zk = await doomedSession();
+    await guest.run("echo test >/sys/fs/ext4/dm-0/trigger_fs_error");
+    expect(await writeUntilExit(zk)).toMatch(/The disk is failing|mounted read-only/);
+    await guest.run(`umount ${DATA}; mount /dev/mapper/data ${DATA}`);
+    await restart();
+  });
+
+  test("a disk that is full ends it too", async () => {
+    const zk = await doomedSession();
+    await guest.run(`fallocate -l 256M ${DATA}/other || true`);
+    expect(await writeUntilExit(zk)).toContain("The disk is full");
+    await guest.run(`rm ${DATA}/other`);
+    await restart();
+  });
+
+  test("a disk without free inodes is named as such at the start", async () => {
+    await guest.run(`systemctl stop zookeeper; mkdir ${DATA}/many; touch ${DATA}/many/{1..128} 2>&1 || true`);
+    await expect(guest.run("systemctl start zookeeper")).rejects.toThrow();
+    expect(await journal()).toContain("has no inodes left");
+    await guest.run(`rm -r ${DATA}/many`);
+    await restart();
+  });
+});

@@ -25,6 +25,8 @@ export class Guest {
     const flags = {
       accel: "tcg",
       cpu: "Westmere",
+      // The guest's clock counts instructions, so its timeouts do not depend on the load of this machine.
+      icount: "shift=0",
       m: "2G",
       display: "none",
       serial: "file:../console.log",
