@@ -53,16 +53,6 @@ test("one command builds and starts three members, with ports only on loopback",
   expect((await shell("podman port --all")).match(/(?<=-> ).*(?=:)/g)).toEqual(Array(6).fill("127.0.0.1"));
 });
 
-test("the tour works from the host, and a page of another origin cannot write", async () => {
-  await writer.stop();
-  const variable = /^export MENAGERIE_SERVER=.*/m.exec(QUICKSTART)![0];
-  const seat = localSeat(cwd, variable);
-  await shell(`${COMPOSE} exec -T zoo1 menagerie leader transfer 3`);
-  expect(await takeTour(seat)).toEqual([]);
-  await expectClosedToOtherPages(seat);
-  writer = await LoadWriter.start(SERVERS.join(), {});
-});
-
 test.each(MEMBERS)(
   "a client on the host keeps its session and its writes when %s is killed",
   async (member) => {
@@ -102,4 +92,13 @@ test("the data outlives the containers", async () => {
   await shell(`${COMPOSE} down && ${COMPOSE} up --detach`);
   await expectHealthy();
   await writer.verifyData(SERVERS);
+});
+
+// The tour's restore ends all sessions, so it comes after the tests with a writer.
+test("the tour works from the host, and a page of another origin cannot write", async () => {
+  const variable = /^export MENAGERIE_SERVER=.*/m.exec(QUICKSTART)![0];
+  const seat = localSeat(cwd, variable);
+  await shell(`${COMPOSE} exec -T zoo1 menagerie leader transfer 3`);
+  expect(await takeTour(seat)).toEqual([]);
+  await expectClosedToOtherPages(seat);
 });

@@ -13,11 +13,13 @@ const cluster = new KubeCluster();
 beforeAll(async () => {
   await cluster.start();
   await cluster.install("zk");
-  await cluster.expectVoters("zk", 3);
 });
 afterAll(() => cluster.stop());
 
-test("the tour works in a follower's pod", () => tourInPod(cluster));
+test("the tour works in a follower's pod", async () => {
+  await cluster.expectVoters("zk", 3);
+  await tourInPod(cluster);
+});
 
 test("an ordinary user on another machine is told how to list the sessions", async () => {
   const login = `username="app" password="${(await cluster.secret("zk-users")).app}"`;

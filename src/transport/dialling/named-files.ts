@@ -31,7 +31,7 @@ function storeOf(
   kind: "ca" | "cert" | "key" | "pfx",
 ): (Store & { readonly isFile: boolean }) | undefined {
   const [file, contents] = [options[`${kind}File`], options[kind]];
-  if (contents === undefined || Array.isArray(contents)) return undefined;
+  if (typeof contents !== "string" && !(contents instanceof Uint8Array)) return undefined;
   const isFile = file !== undefined && typeof contents !== "string";
   return { name: isFile ? file : kind, bytes: Buffer.from(contents), password: options.passphrase, isFile };
 }
