@@ -191,3 +191,15 @@ test("neither ordinary queries nor those to an earlier role make a leader withdr
   });
   expect(withdrawals).toEqual([0, 0, 0, 1]);
 });
+
+test("a learner believes that its leader has given up only after its first check", () => {
+  const { monitor, tick } = joining();
+  const disloyal = vi.fn();
+  const learner = idleLearner({ isServing: false, phase: "dialling", disloyal });
+  monitor.roleBegins(3, false);
+  monitor.received(3, status("leaderless"), learner);
+  expect(disloyal).not.toHaveBeenCalled();
+  tick(learner);
+  monitor.received(3, status("leaderless"), learner);
+  expect(disloyal).toHaveBeenCalledOnce();
+});
