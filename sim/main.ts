@@ -1,5 +1,5 @@
 import { isMainThread } from "node:worker_threads";
-import { runAllOrders } from "./all-orders/all-orders-command.ts";
+import { reportPlantedBugs, runAllOrders } from "./all-orders/all-orders-command.ts";
 import { runAvailabilitySeeds } from "./availability/comparison.ts";
 import { KNOWN_BUGS, type KnownBug } from "./bugs/planted-bugs.ts";
 import { updateSeeds } from "./bugs/update-seeds.ts";
@@ -119,6 +119,7 @@ async function main(): Promise<number> {
     return (await updateSeeds(selectedBugs(), process.cwd(), console.log)) === 0 ? 0 : 1;
   if (values.recovery) return await runRecoveryMatrix(matrixOptions(), recoverySelection());
   if (values.everyStep) return await runEveryStep(matrixOptions(), recoverySelection());
+  if (values.allOrders && values.bug === "all") return reportPlantedBugs(values.bounds);
   if (values.allOrders)
     return runAllOrders(values.bounds, values.case, values.bug === undefined ? undefined : selectedBugs()[0]);
   const runSeeds =

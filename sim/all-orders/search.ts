@@ -6,8 +6,8 @@ import { type Action, type Bounds, Model, STATE_SIZE, type State } from "./model
 const SLOTS = 2 ** 25;
 const STATES_MAX = 0.8 * SLOTS;
 
-/** Unless they are changed, the bounds of the search in CI. */
-export const SMALL_BOUNDS: Bounds = {
+/** The bounds of `--all-orders`, unless they are changed. */
+export const DEFAULT_BOUNDS: Bounds = {
   crashes: 1,
   resets: 0,
   timeouts: 0,
@@ -130,7 +130,7 @@ export function replay(trace: string, bug?: PlantedBug, write?: (line: string) =
   const names = trace.split(",");
   const budget = names.length;
   const bounds = {
-    ...SMALL_BOUNDS,
+    ...DEFAULT_BOUNDS,
     crashes: budget,
     resets: budget,
     timeouts: budget,
