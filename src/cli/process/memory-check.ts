@@ -1,7 +1,7 @@
 import { writeSync } from "node:fs";
 import { ifReadable, type MemoryLimit, memoryLimits, numberIn, readText } from "../../base/memory-limits.ts";
 import { performance } from "../../base/real-time.ts";
-import { isShort, memoryVerdict, shortageLine } from "./memory-verdict.ts";
+import { isShort, memoryVerdict, SMALL_BYTES, shortageLine } from "./memory-verdict.ts";
 
 const MIB = 1024 * 1024;
 /** More than a process can allocate, so the readings become denser as the room shrinks. */
@@ -9,10 +9,14 @@ const BYTES_PER_MS = 16 * MIB;
 /** A command such as `watch` keeps its size for days. Only that size is then read, once a second. */
 const IDLE_MS = 10_000;
 const IDLE_PAUSE_MS = 1000;
+/** Less growth does not end that state. The garbage of dense readings alone adds over 1 MiB in that time. */
+const STEADY_BYTES = 4 * MIB;
 /** Growth counts from the command's size between one and two of these intervals before the room became short. */
 const GROWTH_MS = 2000;
 const LIMITS_AGE_MS_MAX = 1000;
 const PAUSE_MS_MIN = 2;
+/** A small command is not stopped, however little room there is. */
+const SMALL_PAUSE_MS_MIN = 20;
 
 /** What the main thread and the watching thread share. */
 export interface GuardedCommand {
@@ -62,7 +66,7 @@ export function memoryCheck(
     const nowMs = probes.nowMs();
     // A reading can fail while no file descriptor is free.
     const ownBytes = probes.ownBytes() || steady.bytes;
-    if (ownBytes > steady.bytes + MIB) steady = { bytes: ownBytes, sinceMs: nowMs };
+    if (ownBytes > steady.bytes + STEADY_BYTES) steady = { bytes: ownBytes, sinceMs: nowMs };
     steady.bytes = Math.min(steady.bytes, ownBytes);
     if (nowMs - steady.sinceMs > IDLE_MS) return { ownBytes, earlierBytes, pauseMs: IDLE_PAUSE_MS };
     if (nowMs - limits.atMs > LIMITS_AGE_MS_MAX) limits = { all: probes.limits() ?? limits.all, atMs: nowMs };
@@ -84,7 +88,8 @@ export function memoryCheck(
       recent = { bytes: ownBytes, atMs: nowMs };
     }
     const roomBytes = Math.min(...readings.map((reading) => reading.roomBytes));
-    const pauseMs = Math.min(IDLE_PAUSE_MS, Math.max(PAUSE_MS_MIN, roomBytes / BYTES_PER_MS));
+    const pauseMsMin = ownBytes < SMALL_BYTES ? SMALL_PAUSE_MS_MIN : PAUSE_MS_MIN;
+    const pauseMs = Math.min(IDLE_PAUSE_MS, Math.max(pauseMsMin, roomBytes / BYTES_PER_MS));
     return { ownBytes, earlierBytes, roomBytes, pauseMs };
   };
 }

@@ -64,7 +64,8 @@ test("a growing command obeys a limit that has been lowered", () => {
 test("an idle command reads only its own size, once a second, however little room there is", () => {
   const { state, run, roomBytes } = command();
   state.neighbourMib = 850;
-  run(11_000);
+  // The readings make garbage.
+  run(11_000, 0.25);
   roomBytes.mockClear();
   expect(run(60_000)).toBe(60);
   expect(roomBytes).not.toHaveBeenCalled();
