@@ -14,6 +14,7 @@ import {
 } from "./deletion-candidates.ts";
 import { consumersOf, deletionStart, PAUSE_MS, type SubtreeChange } from "./deletion-start.ts";
 import { lastDeletion, type SendQuery } from "./last-deletion.ts";
+import { hasFinishedRestoredJob } from "./restored-jobs.ts";
 
 /** How many of the subtree's changes are searched. The window grows while the deletion fills most of it. */
 const WINDOWS = [20_000, 200_000, 1_000_000];
@@ -81,10 +82,13 @@ export async function subtreeDeletion(
   const deletion = changes.filter(({ zxid }) => zxid >= start.zxid);
   const deleted = deletedBy(deletion);
   const starts = startsOf(root, start, deletion);
+  const later = await unfinishedDeletion(sendQuery, root, end.zxid);
+  const repeatsJob = later.length > 0 && (await hasFinishedRestoredJob(sendQuery, deleted.values()));
   const unclear = (others: readonly Candidate[]): ActionError => {
     const choices = starts.map((first, at) => {
-      const jobs = at === 0 ? "" : ", with the sequential znodes before it. A finished job would run again";
-      return periodChoice(root, first, last, `the deletion of ${root} itself${jobs}`);
+      const detail = at > 0 ? "with the sequential znodes before it" : "which seems to have been undone";
+      const risk = at > 0 || repeatsJob ? `, ${detail}. A finished job would run again` : "";
+      return periodChoice(root, first, last, `the deletion of ${root} itself${risk}`);
     });
     const earlier = [...earlierDeletions(root, changes, start)].map((text) => `Each leaves out ${text}`);
     return ambiguity(root, [...choices, ...sessionChoices(root, others), ...earlier]);
@@ -106,11 +110,10 @@ export async function subtreeDeletion(
     return { ...newer.deletion, notes: [...newer.deletion.notes, note] };
   }
   const rivals = newer === undefined ? [] : rivalsOf(deleted, newer);
-  if (rivals.length > 0 || starts.length > 1) throw unclear(rivals);
+  if (rivals.length > 0 || starts.length > 1 || repeatsJob) throw unclear(rivals);
   const from = before(start);
   const time = timeOf(start);
   const chosen = `The plan restores ${root} as it was at ${from}, before its deletion began at ${time}`;
-  const later = await unfinishedDeletion(sendQuery, root, end.zxid);
   return {
     from,
     to: end.zxid,

@@ -221,7 +221,7 @@ describe("undo PATH beside a worker", () => {
     };
     await zk.put(`${root}/settings`, "pool=10");
     const state = async () => [await zk.exists(`${root}/settings`).then(Boolean), await queue.size()];
-    return { root, finishJobs, state };
+    return { root, queue, finishJobs, state };
   }
 
   async function expectChoice({ root, state }: Awaited<ReturnType<typeof shop>>) {
@@ -253,6 +253,21 @@ describe("undo PATH beside a worker", () => {
     await anyone.deleteAll(root);
     await finishJobs(count);
     expect([(await menagerie("undo", root, "--yes")).code, await state()]).toEqual([0, [true, 0]]);
+  });
+
+  test("restores a waiting job whose name a new one has had since, but not a second time", async () => {
+    const { root, queue, finishJobs, state } = await shop();
+    await queue.put(-1);
+    await anyone.deleteAll(root);
+    await finishJobs(5);
+    expect([(await menagerie("undo", root, "--yes")).code, await state()]).toEqual([0, [true, 1]]);
+    const worker = queue.work(() => {});
+    await new Promise((done) => worker.on(done));
+    await worker.stop();
+    await finishJobs(5);
+    const { code, err } = await menagerie("undo", root, "--yes");
+    expect([code, await state()]).toEqual([1, [true, 0]]);
+    expect(err).toContain("which seems to have been undone. A finished job would run again");
   });
 });
 
