@@ -8,7 +8,7 @@ import { type ConnectOptions, connect } from "menagerie";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { stopProcess } from "../interop/tools/deployment.ts";
 import { bytesWrittenByIoThreads } from "../support/processes/thread-output.ts";
-import { eventually, hostOf, KubeCluster } from "./support/cluster.ts";
+import { eventually, GUIDE, hostOf, KubeCluster } from "./support/cluster.ts";
 import { NODE_ADDRESS } from "./support/control-plane.ts";
 import { expectPodCommands, tourInPod } from "./support/pod-commands.ts";
 import { LoadWriter } from "./support/writer.ts";
@@ -21,6 +21,9 @@ const SHARED = [
     (part) => `--set=${part}.endpoint=http://${S3},${part}.credentialsSecret=s3,${part}.passwordSecret=key`,
   ),
 ];
+
+/** What the guide advises for the HTTP API and the dashboard of a release with TLS. */
+const ADMITS_HTTP = `--set=${/`--set '(config\.admin.*?)'`/.exec(GUIDE)![1]}`;
 
 let cluster: KubeCluster;
 let s3: ChildProcess;
@@ -168,7 +171,12 @@ test("a new release with log volumes restores the scheduled backups", async () =
   }
   await writer.stop();
   await cluster.api.run("helm", "uninstall", "zk", "--wait");
-  await cluster.install("copy", ...SHARED, "--set=restore.from=s3://backups/zk,persistence.log.enabled=true");
+  await cluster.install(
+    "copy",
+    ...SHARED,
+    "--set=restore.from=s3://backups/zk,persistence.log.enabled=true",
+    ADMITS_HTTP,
+  );
   await cluster.expectVoters("copy", 3);
   for (const server of serversOf("copy"))
     expect(await childrenAt(server, "/load")).toEqual(expect.arrayContaining(backedUp));
