@@ -14,7 +14,7 @@ CONFINE=(setpriv --bounding-set -sys_admin,-net_admin --inh-caps -sys_admin,-net
 
 named=() shard=() known=() report= is_listing= running=
 
-full() { if [[ $is_listing || $TEST_TIER == full || ${#named[@]} != 0 ]]; then "$@"; fi; }
+full() { if [[ $is_listing || $TEST_TIER == full || ${#named[@]} != 0 ]]; then TEST_TIER=full "$@"; fi; }
 
 privileged() {
   local CONFINE=()

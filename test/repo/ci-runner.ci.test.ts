@@ -48,6 +48,11 @@ test("passes the tier and the shard to a suite, and keeps its log", () => {
   expect(readFileSync(join(runner, "../../.cache/ci/a.log"), "utf8")).toBe("tier full --shard=1/2\n");
 });
 
+test("runs a named step of the full tier in that tier, which has its files", () => {
+  const runner = runnerWith("full privileged suite a node suite.cjs 0", "suite b node suite.cjs 0");
+  expect(run(runner, "a", "b").stdout.match(/^tier \w+/gm)).toEqual(["tier full", "tier ci"]);
+});
+
 test.each([
   ["check a false", "1 passed, 1 failed"],
   ["check a no-such-program", "1 passed, 1 failed"],
