@@ -172,10 +172,11 @@ async function addTooMany(oldCount: number, { isWrittenTo = false } = {}) {
   const names = await write(ensemble.member(1), "a");
   await untilStored(ensemble.member(1));
   const newMembers = added.map((sid) => ensemble.member(sid));
+  // Empty servers elect no leader of their own while they hear a voter with data.
+  await ensemble.stop(...old);
   await Promise.all(newMembers.map((member) => member.start()));
   await expectServed(newMembers, []);
   if (isWrittenTo) await write(newMembers[0]!, "other");
-  await ensemble.stop(...old);
   list(all.length, ...old);
   ensemble.launch(...old);
   return { ensemble, names, list };
