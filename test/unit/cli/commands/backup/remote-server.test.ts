@@ -73,7 +73,8 @@ test.each<[Record<string, Answer>, object | undefined]>([
 });
 
 test("a follower leads to its leader, but never with another protocol", async () => {
-  const { name } = await serverWith({});
+  const { name } = await serverWith({ backup: {} });
+  const silent = await serverWith({});
   const leaderAt = async (admin_url?: string) =>
     (
       await serverWith({
@@ -81,8 +82,8 @@ test("a follower leads to its leader, but never with another protocol", async ()
         members: { json: { members: [{ server_id: 1 }, { server_id: 0, admin_url }] } },
       })
     ).leader();
-  expect((await leaderAt(name)).name).toBe(name);
-  for (const url of [undefined, name.replace("http", "https")])
+  expect((await leaderAt(`${name}/commands`)).name).toBe(name);
+  for (const url of [undefined, name.replace("http", "https"), `${silent.name}/commands`])
     await expect(leaderAt(url)).rejects.toThrow("AdminServer of server 0");
 });
 
