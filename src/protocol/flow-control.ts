@@ -141,8 +141,12 @@ export function checkedSilence(client: SilentClient, recentBytes: number): numbe
  * Whether a silent client is taking its replies. The C client sends no pings while it waits for them. Watch events alone
  * do not count: a client that has all its replies pings, and a frozen one would keep its locks until its buffer is full.
  */
-export function isTakingReplies(client: SilentClient, { pendingBytes, isMoving }: OutputStatus): boolean {
-  if (client.isDelayed) return isMoving || pendingBytes === 0;
+export function isTakingReplies(client: SilentClient, status: OutputStatus): boolean {
+  return client.isDelayed ? status.isMoving || status.pendingBytes === 0 : isReplyMoving(client, status);
+}
+
+/** Whether the client's machine is acknowledging output that still contains a reply. */
+export function isReplyMoving(client: SilentClient, { pendingBytes, isMoving }: OutputStatus): boolean {
   return isMoving && pendingBytes > Math.max(OUTPUT_BYTES_SMALL, client.eventBytes);
 }
 

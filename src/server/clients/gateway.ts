@@ -4,7 +4,7 @@ import type { ClosingClient, ConnectionOutput, FrameReceived, Input } from "../.
 import { OUTPUT_BYTES_FULL, type OutputStatus } from "../../protocol/flow-control.ts";
 import type { SessionId } from "../../protocol/session-id.ts";
 import type { ClientConnection, ClientHandler } from "../../transport/client-port/client-connection.ts";
-import type { OutputRoom } from "../memory/output-room.ts";
+import { type OutputRoom, STUCK_STALLS } from "../memory/output-room.ts";
 
 /** Responds to a four-letter word on the connection, in as many parts as it likes; the gateway closes it afterwards. */
 export type CommandHandler = (
@@ -30,8 +30,7 @@ type Mutable<T> = { -readonly [K in keyof T]: T[K] };
 
 /** Turns the events of all client connections into inputs for the machine, and sends the machine's output. */
 export class Gateway implements ClientHandler {
-  /** Set in a server with a memory budget. */
-  outputRoom?: OutputRoom;
+  #outputRoom: OutputRoom | undefined;
   readonly #options: GatewayOptions;
   readonly #connections = new Map<number, ClientConnection>();
   /** The clients whose connections the machine has closed, until their sockets have followed. */
@@ -43,6 +42,16 @@ export class Gateway implements ClientHandler {
 
   constructor(options: GatewayOptions) {
     this.#options = options;
+  }
+
+  /** Keeps the output of all connections within `room`. */
+  limitOutput(room: OutputRoom): void {
+    this.#outputRoom = room;
+    room.onExhaustion = () => {
+      const reason = "its client takes no replies, and the server has nearly used up its memory";
+      // The connections of an embedder's own `listen` port may lack this method.
+      for (const connection of this.#connections.values()) connection.shedIfStuck?.(STUCK_STALLS, reason);
+    };
   }
 
   get size(): number {
@@ -102,7 +111,7 @@ export class Gateway implements ClientHandler {
 
   closed(connection: ClientConnection): void {
     this.#connections.delete(connection.id);
-    this.outputRoom?.forget(connection.id);
+    this.#outputRoom?.forget(connection.id);
     this.#options.closed?.(connection.id);
     if (!connection.wasClosedHere) this.#options.dropped();
     this.#options.step({ kind: "connectionClosed", connection: connection.id });
@@ -115,11 +124,11 @@ export class Gateway implements ClientHandler {
     if (connection === undefined) return true;
     if (client !== undefined) this.#closing.set(connection, client);
     const isReusable = connection.send(bytes, isClosing, graceMs, lingerMs);
-    this.outputRoom?.sent(bytes.length);
+    this.#outputRoom?.sent(bytes.length);
     if (connection.outputBytes > OUTPUT_BYTES_FULL && !connection.hasExtendedRoom) {
       this.#options.step({ kind: "outputBlocked", connection: id });
       // It now waits for its client. Its pings would stay unanswered if that wait outlasted the output.
-      this.outputRoom?.resume(id);
+      this.#outputRoom?.resume(id);
     }
     return isReusable;
   }
@@ -135,12 +144,12 @@ export class Gateway implements ClientHandler {
   /** Notifies the machine when the output has been sent and more has room, or that the connection is closing. */
   reportTaken(id: number): void {
     const connection = this.#connections.get(id);
-    if (this.outputRoom?.isDelaying(id)) {
+    if (this.#outputRoom?.isDelaying(id)) {
       if (connection?.isOpen && !connection.isBehind) {
-        this.outputRoom.whenResumed(id, () => this.reportTaken(id));
+        this.#outputRoom.whenResumed(id, () => this.reportTaken(id));
         return;
       }
-      this.outputRoom.forget(id);
+      this.#outputRoom.forget(id);
     }
     const report = (): void =>
       this.#options.step({ kind: connection?.isOpen ? "outputTaken" : "connectionClosed", connection: id });

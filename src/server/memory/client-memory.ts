@@ -9,7 +9,7 @@ export const CONNECTION_BYTES = 8 * 1024;
 /** The parts of a server that hold the memory of its clients. */
 export interface ClientsContext {
   readonly machine: () => ServerMachine;
-  readonly gateway: Pick<Gateway, "connections" | "closeConnection" | "outputRoom">;
+  readonly gateway: Pick<Gateway, "connections" | "closeConnection" | "limitOutput">;
   readonly log: Log;
 }
 

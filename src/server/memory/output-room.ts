@@ -14,6 +14,8 @@ const BACKLOG_WINDOW_SHARE = 1 / 8;
 const POLL_MS = 5;
 /** If no read has had room for this long, the pending output belongs to clients that do not read. */
 export const STALL_MS = 1000;
+/** Such a client is closed after this many stalls at the critical level. Nothing else frees the kernel's buffers. */
+export const STUCK_STALLS = 3;
 
 /** One measurement of a server. */
 export interface OutputReading {
@@ -40,6 +42,8 @@ export class OutputRoom implements OutputBudget {
   roomBytes: number = Number.POSITIVE_INFINITY;
   /** Called when reads begin to wait. */
   onShortage: () => void = () => {};
+  /** Called after each {@link STALL_MS} in which even the room up to the critical level was taken. */
+  onExhaustion: () => void = () => {};
   readonly #read: () => OutputReading;
   readonly #timer: Pick<Timer, "after">;
   readonly #waiters = new Map<ConnectionId, Waiter>();
@@ -113,6 +117,7 @@ export class OutputRoom implements OutputBudget {
     this.#measure(this.#stalledMs >= STALL_MS);
     let leftBytes = this.roomBytes;
     if (leftBytes > 0 || this.#waiters.size === 0) this.#stalledMs = 0;
+    else if (this.#stalledMs % STALL_MS === 0) this.onExhaustion();
     if (leftBytes <= 0) return;
     for (const [connection, { bytes }] of [...this.#waiters].sort(([, a], [, b]) => a.sinceMs - b.sinceMs)) {
       this.resume(connection);

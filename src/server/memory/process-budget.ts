@@ -190,7 +190,7 @@ export class ProcessBudget implements MemoryBudget {
     const { gateway, log } = context;
     this.#log = log;
     this.#addClients(watchMemory(context));
-    gateway.outputRoom = this.output;
+    gateway.limitOutput(this.output);
     let loggedMs = Number.NEGATIVE_INFINITY;
     this.output.onShortage = () => {
       if (performance.now() - loggedMs < SHORTAGE_LOG_MS) return;

@@ -235,6 +235,14 @@ export class ClientConnection implements BacklogHolder {
     });
   }
 
+  /** Sheds the connection if its client has taken none of its output since `calls` earlier calls. @unpublished */
+  shedIfStuck(calls: number, reason: string): void {
+    if (!this.isOpen || !this.#output.mayLag) return;
+    this.#readKernel((kernelBytes) => {
+      if (this.isOpen && this.#output.countStandstill(kernelBytes) >= calls) this.shed(reason);
+    });
+  }
+
   #readKernel(checked: (kernelBytes: number) => void): void {
     if (this.#context.unacknowledged === undefined) checked(0);
     else this.#context.unacknowledged(this, checked);

@@ -39,6 +39,8 @@ export class ConnectionOutput {
   #sample: Sample | undefined;
   /** The most that can have been acknowledged at the last sign of progress. */
   #acknowledgedBytesMax = 0;
+  /** Where the output has stood, and for how many calls of {@link countStandstill}. */
+  #standstill: { readonly pendingBytes: number; readonly sentBytes: number; calls: number } | undefined;
 
   constructor(socket: ClientSocket, replies?: SharedReplies) {
     this.#socket = socket;
@@ -193,6 +195,25 @@ export class ConnectionOutput {
   #isOlderOutputAcknowledged(before: Sample, now: Sample): boolean {
     const acknowledgedBytesMin = before.writtenBytes - now.kernelBytes;
     return takesWrites(before, now) && acknowledgedBytesMin > this.#acknowledgedBytesMax;
+  }
+
+  /**
+   * Returns for how many calls a considerable output has not moved. Unlike {@link check}, it ignores what the client
+   * sends, and the replies to its pings.
+   */
+  countStandstill(kernelBytes: number): number {
+    const now = {
+      pendingBytes: kernelBytes + this.#socket.writableLength,
+      sentBytes: this.#sentBytes,
+      calls: 0,
+    };
+    const before = this.#standstill;
+    const isSame = (part: "pendingBytes" | "sentBytes"): boolean =>
+      before !== undefined && Math.abs(now[part] - before[part]) <= OUTPUT_BYTES_SMALL;
+    if (now.pendingBytes > OUTPUT_BYTES_SMALL && isSame("pendingBytes") && isSame("sentBytes"))
+      return ++before!.calls;
+    this.#standstill = now;
+    return 0;
   }
 
   /** Call it when the client sends something. Progress from before that is no later sign of life. */

@@ -80,7 +80,7 @@ export class FlowServer implements Machine {
       respondToCommand: async (_word, _argument, client) => void client.send(Buffer.from("Mode: standalone")),
       dropped() {},
     }));
-    gateway.outputRoom = output;
+    gateway.limitOutput(output);
     this.#replica = new Replica({
       machine: this,
       clock,

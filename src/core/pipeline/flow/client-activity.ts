@@ -13,7 +13,7 @@ export class ClientActivity {
   readonly unchecked: UncheckedOutput = new UncheckedOutput();
   /** See `SilentClient` for these two. */
   hasNewReply = false;
-  /** When a request other than a ping has last had its reply. */
+  /** When a request other than a ping has last had its reply, or such a reply has moved towards the client. */
   repliedMs = 0;
   eventBytes = 0;
   readonly pingHabit: PingHabit = new PingHabit();

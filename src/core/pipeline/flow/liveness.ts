@@ -5,6 +5,7 @@ import {
   checkedSilence,
   expectsPings,
   isDeadlocked,
+  isReplyMoving,
   isTakingReplies,
   LEASE,
   OUTPUT_BYTES_SMALL,
@@ -132,6 +133,7 @@ export class Liveness {
     const client = silentClientOf(connection);
     const silentMs = Math.round(turn.elapsedMs - activity.aliveMs);
     activity.unchecked.checked(pendingBytes);
+    if (isReplyMoving(client, status)) activity.repliedMs = turn.elapsedMs;
     if (
       !expectsPings(client, pendingBytes) &&
       isTakingReplies(client, status) &&

@@ -18,6 +18,7 @@ test.each([
   watchMemory({
     machine: () => machine,
     gateway: {
+      limitOutput() {},
       connections: () => counts.map((_, at) => newConnection({ id: at + 1 })),
       closeConnection: (id: number) => closed.push(id),
     },

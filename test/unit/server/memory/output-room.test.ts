@@ -71,6 +71,17 @@ test("clients that do not read delay a healthy one only once", async () => {
   expect(served).toHaveLength(100);
 });
 
+test("only a shortage at the critical level makes the server look for them", async () => {
+  const { clock, read, room } = server(100, 160);
+  let calls = 0;
+  room.onExhaustion = () => calls++;
+  for (let id = 0; id < 500; id++) read(id);
+  await clock.advance(4.5 * STALL_MS);
+  expect(calls).toBe(0);
+  await clock.advance(3 * STALL_MS);
+  expect(calls).toBe(3);
+});
+
 test("they cannot take the server beyond its critical level", async () => {
   const { state, clock, read, room } = server(100);
   for (let id = 0; id < 500; id++) read(id);

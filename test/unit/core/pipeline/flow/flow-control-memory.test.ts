@@ -1,5 +1,6 @@
 // Large reads wait while the replies of other clients fill the memory.
 import { describe, expect, it } from "vitest";
+import { STALL_MS } from "../../../../../src/server/memory/output-room.ts";
 import { TIMEOUT_MS } from "../../../../support/flow/flow-client.ts";
 import {
   EXPIRY_MS,
@@ -71,6 +72,40 @@ describe.each(ROUTES)("%s", (route) => {
     scene.client.socket.close();
     await scene.clock.advance(1500);
     expect([scene.has("/late"), scene.server.output.isDelaying(scene.connection.id)]).toEqual([true, false]);
+  });
+
+  /** The kernel holds 200 kB of replies for the client, whose next read waits for memory. */
+  async function behind(bytesPerMs: number): Promise<FlowScene> {
+    const scene = await short();
+    scene.link.bytesPerMs = bytesPerMs;
+    scene.client.send(LARGE_READ, 20);
+    scene.client.send(getData("/large"));
+    await scene.clock.advance(100);
+    expect(scene.server.output.isDelaying(scene.connection.id)).toBe(true);
+    return scene;
+  }
+
+  it("a slow client that does not ping keeps its session while it takes earlier replies", async () => {
+    const scene = await behind(20);
+    for (const endMs = scene.nowMs + 3 * TIMEOUT_MS; scene.nowMs < endMs && !scene.client.isClosed; ) {
+      await scene.clock.advance(50);
+      expect(scene.hasSession).toBe(true);
+    }
+    expect(scene.client.replies.length).toBeLessThan(22);
+    // A proxy hides the progress from the server, so its client has to reconnect.
+    if (route === "proxy") expect(scene.client.isClosed).toBe(true);
+    else await relieve(scene);
+  });
+
+  it("a client that pings but takes no replies is closed, unless a proxy has taken them", async () => {
+    const scene = await behind(20);
+    scene.client.socket.pause();
+    scene.client.keepPinging();
+    const isOpen = (): boolean => scene.server.gateway.get(scene.connection.id)?.isOpen === true;
+    await scene.clock.advance(3 * STALL_MS);
+    expect(isOpen()).toBe(true);
+    await scene.clock.advance(3 * STALL_MS);
+    expect([isOpen(), scene.hasSession]).toEqual([route === "proxy", true]);
   });
 
   it("a frozen client loses its lock", async () => {
