@@ -23,7 +23,7 @@ export type ReportedSafety = Omit<SafetyStatus, "reason"> & { readonly reason: s
 export function safetyTitle({ state, server }: ReportedSafety): string {
   return state === "halted"
     ? `Server ${server} has halted the ensemble to protect data`
-    : `Server ${server} stays out of the ensemble to protect its data`;
+    : `Server ${server} refuses to join the ensemble to protect its data`;
 }
 
 /** The evidence, as a sentence. */

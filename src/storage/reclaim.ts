@@ -136,7 +136,7 @@ export function reclaimWarnings(
     ],
     [
       "history",
-      `history gives way, because ${cause}: deleted the ${history.length} oldest snapshots and logs. ` +
+      `history was shortened, because ${cause}: deleted the ${history.length} oldest snapshots and logs. ` +
         "menagerie status shows how far history reaches. To keep more, add space",
     ],
     ["damaged", `${damaged[0]} is damaged; an older snapshot is kept in its place`],

@@ -250,9 +250,9 @@ describe("a former standalone server", SLOW, () => {
         },
       );
       expect(lines.filter((line) => line.includes("server 1 has data"))).not.toEqual([]);
-      expect(lines.filter((line) => /stays out|initLimit \(|cannot connect to leader/.test(line))).toEqual(
-        [],
-      );
+      expect(
+        lines.filter((line) => /refuses to join|initLimit \(|cannot connect to leader/.test(line)),
+      ).toEqual([]);
     },
   );
 

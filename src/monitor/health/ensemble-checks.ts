@@ -53,14 +53,14 @@ export const ENSEMBLE_CHECKS: readonly Check<Servers>[] = [
     level: "error",
     when: "A member refuses to join because of its data.",
     meaning:
-      "Its data does not belong to the ensemble's history. It neither votes nor serves, and keeps its files.",
+      "Its data does not belong to the ensemble's lineage. It neither votes nor serves, and keeps its files.",
     fix: NEXT_STEPS["staying-out"],
     alerts: [
       {
         name: "ServerStaysOut",
         expr: 'menagerie_safety_state{state="staying-out"} == 1',
         summary:
-          "Server {{ $labels.server }} ({{ $labels.instance }}) stays out of the ensemble: {{ $labels.reason }}",
+          "Server {{ $labels.server }} ({{ $labels.instance }}) refuses to join the ensemble: {{ $labels.reason }}",
       },
     ],
     find: (servers) => safetyStates(servers, "staying-out").map(safetyProblem),

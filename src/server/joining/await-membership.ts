@@ -119,7 +119,7 @@ class MembershipWait {
   async #try(): Promise<Config | undefined> {
     if (this.#copy !== undefined) {
       this.#context.explain(
-        `it stays out because ${this.#copy.detail}. Correct member.address, start with an empty dataDir, move the id ` +
+        `it refuses to join because ${this.#copy.detail}. Correct member.address, start with an empty dataDir, move the id ` +
           "here with `menagerie member replace`, or make the copy a new ensemble with `menagerie recover --force-new-cluster`",
       );
     }

@@ -163,13 +163,13 @@ export function rejectOrder(
   return new StartRejectedError(
     "log-order",
     `the transaction log goes back: ${zxidText(lastZxid)} is followed by a different ${zxidText(record.zxid)}, at offset ` +
-      `${offset} of ${file}. Files of two histories seem to be mixed, such as those of a backup and those written since.` +
+      `${offset} of ${file}. Files of two lineages seem to be mixed, such as those of a backup and those written since.` +
       showSkipped(context),
     {
       file,
       offset,
       fixes: formatFixes(
-        "A single server: decide which history is to stay, move the logs and snapshots of the other one out of version-2, and start again.",
+        "A single server: decide which lineage is to stay, move the logs and snapshots of the other one out of version-2, and start again.",
         continueWithout(context, { file, offset, lastZxid }),
       ),
     },

@@ -93,7 +93,7 @@ it.each([100_000, ...inFullTier(1000)])(
     const { server, menagerie } = await serverOnDisk(DOCUMENTED_BYTES);
     const startMs = Date.now();
     const writes = await rewrite(server.address, Buffer.alloc(valueBytes, 1), 1.5 * DOCUMENTED_BYTES);
-    expect(server.log()).toMatch(/WARN.*history gives way/);
+    expect(server.log()).toMatch(/WARN.*history was shortened/);
     const reachMs = () =>
       Date.parse(/back to (\S+)\./.exec(menagerie("status", "--server", server.address).stdout)![1]!);
     await until("status shows the shortened history", () => reachMs() > startMs + 1000, 30_000);
@@ -120,7 +120,7 @@ it("a start and a purge free a disk that history and another program have filled
   await server.kill();
   writeFileSync(join(root, "other-program"), Buffer.alloc(freeBytes()));
   await server.start();
-  expect(server.log()).toContain("history gives way");
+  expect(server.log()).toContain("history was shortened");
   writes += await rewrite(server.address, value, MB);
   await server.kill();
 

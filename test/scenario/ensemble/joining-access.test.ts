@@ -138,13 +138,13 @@ it("keeps a copy of a member's directory with its own member.address out of the 
     "metricsProvider.httpPort": String(metrics),
   };
   await start("copy", { ...entries(away), ...monitored }).logs(
-    "stays out because the data directory belongs to server 1",
+    "refuses to join because the data directory belongs to server 1",
   );
   const get = async (port: number, path: string) => {
     const response = await fetch(`http://127.0.0.1:${port}${path}`);
     return `${response.status} ${await response.text()}`;
   };
-  const title = "Server 1 stays out of the ensemble";
+  const title = "Server 1 refuses to join the ensemble";
   expect(await get(admin, "/health/live")).toBe('200 {"live":true}');
   for (const path of ["/health/ready", "/commands/monitor"])
     expect(await get(admin, path)).toMatch(

@@ -128,7 +128,7 @@ describe("a server that writes more than its disk holds", () => {
     const { write, stop, log } = await start(entries);
     await write(7 * MB);
     await stop();
-    expect(log.messages("warn").filter((text) => text.startsWith("history gives way"))).toHaveLength(1);
+    expect(log.messages("warn").filter((text) => text.startsWith("history was shortened"))).toHaveLength(1);
     expect((await start(entries)).version).toBe(1400);
   });
 

@@ -17,8 +17,8 @@ groups:
           severity: critical
         annotations:
           condition: server-stays-out
-          summary: "Server {{ $labels.server }} ({{ $labels.instance }}) stays out of the ensemble: {{ $labels.reason }}"
-          description: Its data does not belong to the ensemble's history. It neither votes nor serves, and keeps its files. Delete no files. Check dataDir, dataLogDir, myid and the server lines of all members, because the serving ones may be the wrong ones. If all are right, compare the members with menagerie recover. See docs/guides/recovery.md.
+          summary: "Server {{ $labels.server }} ({{ $labels.instance }}) refuses to join the ensemble: {{ $labels.reason }}"
+          description: Its data does not belong to the ensemble's lineage. It neither votes nor serves, and keeps its files. Delete no files. Check dataDir, dataLogDir, myid and the server lines of all members, because the serving ones may be the wrong ones. If all are right, compare the members with menagerie recover. See docs/guides/recovery.md.
       - alert: MenagerieDoubtfulTxns
         expr: set_aside_doubtful > 0
         labels:

@@ -28,6 +28,8 @@ const SESSIONS_KEPT =
   "The backup's sessions are restored too. Restart their clients, or restore with --end-sessions instead.";
 const UNRELATED =
   "This backup seems to be of another ensemble: none of its top-level znodes was created in the current tree.";
+const COUNTERS_REPEAT =
+  "Versions and sequence numbers go back with the data, so counters that are kept in them repeat.";
 const OLD_FILES =
   "The servers set their current snapshots and logs aside, and delete them when they need the space. " +
   "To keep the current data, back it up first.";
@@ -83,6 +85,7 @@ async function intoEnsemble(context: BackupContext, at: PointInTime | undefined)
   await printChanges(current, database, context);
   if (areUnrelated(current, database)) print(UNRELATED);
   print(OLD_FILES);
+  print(COUNTERS_REPEAT);
   if (flags.dryRun) return unchanged(context, exitCodeOf(data));
   if (!flags.yes && !(await isConfirmed(context))) return unchanged(context, 1);
   if (!flags.keepSessions && isNewEnsemble && zxidAboveClients(data) > checkpoint.zxid)

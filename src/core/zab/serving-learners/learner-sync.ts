@@ -86,7 +86,7 @@ export class LearnerSync {
     const { lastZxid, name } = learner;
     this.#context.notice(
       "info",
-      `${name} has txns up to ${zxidText(lastZxid)} that are not in this leader's history: it will be synchronized once a quorum has that history`,
+      `${name} has txns up to ${zxidText(lastZxid)} that are not in this leader's lineage: it will be synchronized once a quorum has that lineage`,
     );
   }
 

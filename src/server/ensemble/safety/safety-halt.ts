@@ -99,7 +99,7 @@ export class SafetyHalt {
     if (!isNew && atMs - this.#logged.atMs < REMINDER_MS) return;
     this.#logged = { state, atMs };
     if (state === "") return;
-    const what = state === "halted" ? "has stopped serving to protect data" : "stays out of the ensemble";
+    const what = state === "halted" ? "has stopped serving to protect data" : "refuses to join the ensemble";
     ports.log.error({}, `this server ${what}: ${detail}. ${NEXT_STEPS[state]}`);
     if (isNew) timeline.add("start", "warn", `This server ${what}: ${detail}`);
   }

@@ -56,7 +56,7 @@ export const ENSEMBLE_ROWS: readonly Difference[] = [
   },
   {
     case: "an observer with `observerMasterPort` cannot connect to any follower",
-    apache: "keeps retrying the followers, and stays out of service",
+    apache: "keeps retrying the followers, and does not serve",
     menagerie: "falls back to the leader after at most half of its connect timeout",
     why: "a leader that forms a quorum by itself has no followers, and one more learner costs less than an unavailable observer",
     check: whenSet("observer-master", /^observerMasterPort=\d/i),
@@ -87,7 +87,7 @@ export const ENSEMBLE_ROWS: readonly Difference[] = [
     case: "a leader with `readonlymode.enabled` loses its quorum",
     apache: "steps down within a tick, and then waits the whole delay before it serves reads",
     menagerie:
-      "counts the delay from the loss, but first tries an election for at least 0.4 s; it holds its clients' connections only until then",
+      "counts the delay from the loss, but first tries an election for at least 0.4 s; it keeps its clients connected only until then",
     why: "a member that has taken over from a stopping leader would otherwise serve reads a tick later than Apache's follower",
     check: whenSet("read-only-mode", /^readonlymode\.enabled=true$/i),
   },

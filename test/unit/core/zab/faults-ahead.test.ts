@@ -65,7 +65,7 @@ describe("F69: an Apache server that is ahead connects before a quorum has the l
     const [third, fourth] = [3, 4].map((sid) => joinAhead(cluster, sid));
     // 5 and 3 are not a quorum: 1, 2 and 4 could continue without /5.
     expect([third!.types, fourth!.types]).toEqual([[LEADERINFO], [LEADERINFO]]);
-    expect(notices(cluster, 5)).toContain("will be synchronized once a quorum has that history");
+    expect(notices(cluster, 5)).toContain("will be synchronized once a quorum has that lineage");
     // 5, 1 and 3 are a quorum, and so are 5, 1 and 4.
     acknowledge(first!);
     for (const learner of [third!, fourth!]) {
