@@ -6,6 +6,8 @@ import { diagnose } from "../../../../src/storage/repair/diagnosis.ts";
 import type { DigestVerdict } from "../../../../src/storage/snapshot/snapshot-port.ts";
 import { logBytes, newDisk, range, recoverZxids, ZxidDatabase } from "../../../support/data/storage.ts";
 
+import { vectorBytes } from "../../../support/data/vectors.ts";
+
 const DIRECTORY = "/data/version-2";
 /** Enough of a gzip file to look complete, though nothing can be read from it. */
 const BROKEN_GZIP = Buffer.from("1f8b".padEnd(40, "e"), "hex");
@@ -43,6 +45,19 @@ describe.each([
     expect(message).toContain(error.message);
     expect(message).not.toMatch(/begins empty|truncate|lost permanently/);
   });
+});
+
+test("a snapshot with a wrong checksum is damage, even if its load fails as for a lack of memory", async () => {
+  const snapshot = Buffer.from(vectorBytes("standalone-restart/version-2/snapshot.2b"));
+  snapshot.write("/{", snapshot.indexOf("/zookeeper"));
+  class Failing extends ZxidDatabase {
+    override node(path: string): void {
+      if (path.startsWith("/{ookeeper")) throw new RangeError("Array buffer allocation failed");
+    }
+  }
+  const disk = await diskWith({ "snapshot.2b": snapshot });
+  const { damage } = await diagnose(recoverZxids(disk, { createTarget: () => new Failing() }));
+  expect(damage?.finding).toContain("snapshot.2b");
 });
 
 test("a read error on the only snapshot brings no advice to discard data", async () => {

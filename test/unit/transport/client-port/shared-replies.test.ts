@@ -1,9 +1,13 @@
 import { randomBytes } from "node:crypto";
+import { Socket } from "node:net";
 import { afterEach, expect, it, vi } from "vitest";
 import { BacklogBudget } from "../../../../src/transport/client-port/backlog-budget.ts";
-import { mainBodyOf } from "../../../../src/transport/client-port/shared-replies.ts";
+import type { ClientSocket } from "../../../../src/transport/client-port/client-socket.ts";
+import { ConnectionOutput } from "../../../../src/transport/client-port/connection-output.ts";
+import { mainBodyOf, SharedReplies } from "../../../../src/transport/client-port/shared-replies.ts";
 import { frame, WireClient } from "../../../support/clients/wire-client.ts";
 import { usesPlainStreams } from "../../../support/machine.ts";
+import { override } from "../../../support/override.ts";
 import { listen, stopListeners } from "../../../support/transport/recorded-listener.ts";
 
 const MIB = 2 ** 20;
@@ -83,6 +87,37 @@ it("closes the oldest readers until their shared copy is free, and never reuses 
   await readers[3]!.expectAll();
   expect(readers[0]!.reused).not.toHaveBeenCalled();
   expect([backlogs.bytes, backlogs.replies.savedBytes]).toEqual([0, 0]);
+});
+
+/** An output whose socket sends nothing. It reports `writableLength`, and keeps the views that it was given. */
+function stalled(replies: SharedReplies, writableLength: number) {
+  const chunks: Uint8Array[] = [];
+  const write = (bytes: Uint8Array): boolean => chunks.push(bytes) === 0;
+  const output = new ConnectionOutput(
+    override<ClientSocket>(new Socket(), { writableLength, write }),
+    replies,
+  );
+  return { output, chunks };
+}
+
+it("a later reader keeps its own header, although the memory of its reply is reused", () => {
+  const [replies, value] = [new SharedReplies(), randomBytes(MIB)];
+  stalled(replies, MIB).output.write(outputOf(value, 0));
+  const { output, chunks } = stalled(replies, MIB);
+  const memory = outputOf(value, 1);
+  const sent = Buffer.from(memory);
+  expect(output.write(memory)).toBe(true);
+  memory.fill(0);
+  expect([Buffer.concat(chunks).equals(sent), replies.savedBytes]).toEqual([true, MIB]);
+});
+
+it("never reuses a body whose last bytes wait in a socket that will report no drain", () => {
+  const [replies, value, reused] = [new SharedReplies(), randomBytes(MIB), vi.fn()];
+  const { output } = stalled(replies, MIB);
+  if (!output.write(outputOf(value, 0))) output.whenReleased(reused);
+  stalled(replies, 1000).output.write(outputOf(value, 1));
+  output.drained();
+  expect(reused).not.toHaveBeenCalled();
 });
 
 it("finds no body among many small frames, or in an incomplete one", () => {
