@@ -12,7 +12,7 @@ const LISTED_MAX = 10;
 export interface Candidate {
   /** Oldest first. */
   readonly deletions: readonly SubtreeChange[];
-  /** Each txn has removed one sequential znode. The log does not tell a finished job from one deleted by mistake. */
+  /** It has removed sequential znodes, each in a txn of its own. The log does not tell finished jobs from a mistake. */
   readonly mayBeFinishedJobs: boolean;
 }
 
@@ -26,11 +26,13 @@ export function candidatesOf(root: string, changes: readonly SubtreeChange[]): C
   }
   return [...bySession.values()].map((deletions) => ({
     deletions,
-    mayBeFinishedJobs: deletions.every(({ path, zxid }, at) => {
-      const job = jobOf(root, path);
-      const previous = deletions[at - 1];
-      return job !== undefined && (previous?.zxid !== zxid || jobOf(root, previous.path) === job);
-    }),
+    mayBeFinishedJobs:
+      deletions.some(({ path }) => path === jobOf(root, path)) &&
+      deletions.every(({ path, zxid }, at) => {
+        const job = jobOf(root, path);
+        const previous = deletions[at - 1];
+        return job !== undefined && (previous?.zxid !== zxid || jobOf(root, previous.path) === job);
+      }),
   }));
 }
 
