@@ -37,12 +37,23 @@ function storeOf(
 }
 
 async function trustedIn(trustStore: Store): Promise<string> {
+  // OpenSSL does not trust a CA that has been commented out.
+  const text = pemText(trustStore.bytes)?.replace(/^[ \t]*#.*$/gm, "");
+  if (text === undefined) return (await readStores({ trustStore })).ca!.join("");
   // The blocks themselves are passed on, because OpenSSL's trust settings in them may distrust a CA.
-  const blocks = pemBlocks(pemText(trustStore.bytes) ?? "", CERTIFICATE_LABEL);
-  const intact = blocks.filter((block) => certificatesIn(block).length > 0);
+  const blocks = pemBlocks(text, CERTIFICATE_LABEL);
+  if (blocks.length > 0 && certificatesIn(text).length === blocks.length) return `${blocks.join("\n")}\n`;
   // OpenSSL reads up to the first damaged certificate.
-  if (blocks.length > 0 && intact[0] === blocks[0]) return `${intact.join("\n")}\n`;
-  return (await readStores({ trustStore })).ca!.join("");
+  if (beginsWithCertificate(text)) return text;
+  return (await readStores({ trustStore: { ...trustStore, bytes: Buffer.from(text) } })).ca!.join("");
+}
+
+function beginsWithCertificate(text: string): boolean {
+  try {
+    return new X509Certificate(text).raw.length > 0;
+  } catch {
+    return false;
+  }
 }
 
 async function identityIn(certificates: Store, keyStore: Store): Promise<Identity> {

@@ -78,6 +78,8 @@ test.each<[string, Files]>([
   ["a separate key", { cert: issuer.pem + app.pem, key: keyOf(app) }],
   ["CAs of an unknown algorithm", { ca: UNKNOWN + root.pem }],
   ["a bundle that is cut off", { ca: root.pem + otherRoot.pem.slice(0, 200) }],
+  ["a CA that is commented out", { ca: `${otherRoot.pem.trim().replace(/^/gm, "# ")}\n${root.pem}` }],
+  ["a CA that is quoted in a note", { ca: `${otherRoot.pem.trim().replace(/^/gm, "> ")}\n${root.pem}` }],
   ["a damaged CA after the first, which OpenSSL accepts", { ca: root.pem + DAMAGED }],
 ])("%s works on the client port, the AdminServer and in the client", async (_, files) => {
   const { write, run, secure } = await started();
@@ -122,6 +124,15 @@ test("every path and every distrust of a file is kept", async () => {
     cert: app.pem + issuer.pem + crossSigned,
     ca: distrusted,
   });
+});
+
+test.each([
+  ["is commented out", `${otherRoot.pem}#${root.pem}`],
+  ["follows a damaged one", otherRoot.pem + DAMAGED + root.pem],
+])("as in OpenSSL, a CA that %s is not trusted", async (_, bundle) => {
+  const { write, secure } = await started();
+  const tls = { caFile: write("ca", bundle), certFile: write("cert", app.store) };
+  expect(await firstFailure(secure, tls)).toMatch(/certificate/);
 });
 
 test("a PKCS#12 file that cannot be opened is named", async () => {
