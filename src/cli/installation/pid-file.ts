@@ -13,7 +13,8 @@ import { dataDirectoriesOf } from "./static-config.ts";
 const SERVER_ARGUMENTS = [
   /(^|[ .])(QuorumPeerMain|ZooKeeperServerMain)( |$)/,
   // Apache's script passes this to a main class of any name.
-  / -Dzookeeper\.log\.file=zookeeper-\S*-server-/,
+  / -Dzookeeper\.log\.file=zookeeper-((?!-cli-)\S)*-server-/,
+  /zookeeper\S*-fatjar\.jar server /,
   /(^|[ /\\])(zk-server\.js|zkServer(\.sh)?)( --config .+)? start-foreground( |$)/,
   /(^|[ /\\])menagerie(\.js)? server(?! (start|stop|restart|status|version|print-cmd)( |$))( |$)/,
 ];

@@ -1,6 +1,7 @@
 import { existsSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { ConfigError } from "../../../config/config-error.ts";
+import { respondingHolderOf } from "../../../storage/directory/directory-lock.ts";
 import { fileProblem } from "../../installation/file-problems.ts";
 import { isAlive, isZooKeeper, pidFileOf, readPid, removePidFile } from "../../installation/pid-file.ts";
 import {
@@ -33,7 +34,10 @@ export const stop: ServerVerb = async ({ environment, output }) => {
     output.out("FAILED TO STOP\n");
     return 1;
   };
-  if (pid === undefined || !isZooKeeper(pid)) {
+  // A program that embeds a server, or a renamed executable, is recognised only by its lock on the data directory.
+  const holdsData = async (): Promise<boolean> =>
+    (await runningServerOf(environment.configFile, respondingHolderOf).catch(() => undefined))?.pid === pid;
+  if (pid === undefined || !(isZooKeeper(pid) || (await holdsData()))) {
     const reason = pid === undefined ? "it names no process" : `process ${pid} is not a server`;
     output.err(`${pidFile} is left over: ${reason}\n`);
     try {

@@ -224,6 +224,18 @@ describe("stop", () => {
     expect([host.signals, host.children]).toEqual([[], []]);
   });
 
+  test("stops a program of any name that holds the data directory", async () => {
+    const host = installation({ "data/zookeeper_server.pid": `${process.pid}` });
+    await host.lock("data");
+    fakeProcesses({ [process.pid]: "node app.js" });
+    const signals: unknown[] = [];
+    replace(process, "kill", (_: number, signal: string | 0) => {
+      if (signals.length > 0) throw systemError("ESRCH");
+      if (signal !== 0) signals.push(signal);
+    });
+    expect([(await host.run("stop")).code, signals]).toEqual([0, ["SIGTERM"]]);
+  });
+
   test("gives up after a minute, and keeps the pid file", async () => {
     const host = withPidOf("menagerie server");
     let waitedMs = 0;
@@ -304,6 +316,8 @@ test.each([
   ["java\0-cp\0/opt/kafka/libs/zookeeper-3.8.4.jar\0kafka.Kafka\0", "S", false],
   ["java\0-Dzookeeper.log.file=zookeeper-ann-cli-zk.log\0org.apache.zookeeper.ZooKeeperMain\0", "S", false],
   ["java\0-Dzookeeper.log.file=zookeeper-ann-server-zk.log\0com.example.Main\0", "S", true],
+  ["java\0-Dzookeeper.log.file=zookeeper-ann-cli-app-server-1.log\0ZooKeeperMain\0", "S", false],
+  ["java\0-jar\0zookeeper-3.4.14-fatjar.jar\0server\0zoo.cfg\0", "S", true],
   ["tail\0-f\0/var/log/zookeeper/zookeeper.log\0", "S", false],
   ["node\0/usr/bin/menagerie\0proxy\0--server\0zk1\0", "S", false],
   ["node\0/usr/bin/menagerie\0server\0status\0", "S", false],
