@@ -191,11 +191,11 @@ export class SessionProxy {
     this.#preferredTested = this.#unlistedPreferred.list(unlisted);
   }
 
-  /** The other members may have a quorum while those of `--server` are down. */
+  /** The other members may have a quorum while those of `--server` are down. A confirmed one is the safer choice. */
   #useUnproven(address: ServerAddress): void {
     const { log, pool } = this.#context;
     const server = formatAddress(address);
-    if (this.#unproven.has(server) || pool.includes(address)) return;
+    if (this.#unproven.has(server) || pool.includes(address) || pool.has("serving")) return;
     this.#unproven.set(server, "in use");
     log.warn(
       { server },

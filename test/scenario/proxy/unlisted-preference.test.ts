@@ -1,4 +1,6 @@
 // `--prefer` names a server that `--server` lacks, and the proxy starts while the listed one is down.
+import { once } from "node:events";
+import { type AddressInfo, createServer } from "node:net";
 import { expect, onTestFinished, test } from "vitest";
 import { connect } from "../../../src/client/index.ts";
 import { InProcessEnsemble } from "../../support/servers/in-process-ensemble.ts";
@@ -44,4 +46,30 @@ test("another ensemble is used only until the listed server shows that", async (
   proxy.useCredentials({});
   await until("the outage is seen", () => !proxy.status().isReady, DEADLINE_MS);
   expect(proxy.status().servers.map(({ name }) => name)).toEqual([addressOf(1)]);
+});
+
+test("an untested server is not used while a confirmed member serves", async () => {
+  const { ensemble, addressOf } = await withoutFirstMember();
+  await ensemble.start(1);
+  await ensemble.untilServing();
+  let [isServing, probes] = [false, 0];
+  const foreign = createServer((socket) => {
+    if (isServing) probes++;
+    socket
+      .on("error", () => {})
+      .resume()
+      .end(isServing ? "Mode: standalone\n" : "");
+  });
+  await once(foreign.listen(0, "127.0.0.1"), "listening");
+  onTestFinished(() => void foreign.close());
+  const prefer = `127.0.0.1:${(foreign.address() as AddressInfo).port}`;
+  const { proxy } = await inProcessProxy(addressOf(1), { prefer });
+  const serving = () => proxy.status().servers.filter(({ health }) => health === "serving").length;
+  await until("all are confirmed", () => serving() === 3, DEADLINE_MS);
+  await ensemble.stop(1);
+  await ensemble.untilServing();
+  await until("the others serve", () => serving() === 2, DEADLINE_MS);
+  isServing = true;
+  await until("its first test has ended", () => probes >= 2, DEADLINE_MS);
+  expect(proxy.status().servers.map(({ name }) => name)).not.toContain(prefer);
 });
