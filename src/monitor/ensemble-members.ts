@@ -165,7 +165,9 @@ export class EnsembleMembers {
         ? `http://${formatAddress({ ...server, port: Number(admin) })}/commands`
         : undefined;
     const member = this.#memberAt({ ...server, adminUrl }, adminUrl === undefined && admin !== "none");
-    return { ...member, serverId: server.id || undefined, isDiscovered: true };
+    // A leader that is not read at all proves nothing about the unreachable members.
+    const isDiscovered = this.#found!.unlocated.length === 0;
+    return { ...member, serverId: server.id || undefined, isDiscovered };
   }
 
   /** @param discovers whether to ask the server for its AdminServer when that is unknown or fails */

@@ -1,21 +1,26 @@
 import { listedMembers } from "../admin/listed-members.ts";
-import type { ServerAddress } from "../client/connect-string.ts";
+import { formatAddress, type ServerAddress } from "../client/connect-string.ts";
 import type { ConnectOptions } from "../client/options.ts";
 import { type MemberStates, probeOf } from "../core/members/member-change.ts";
-import type { Members } from "../core/quorum/membership.ts";
+import { type Members, sameQuorumAddresses } from "../core/quorum/membership.ts";
 import type { EnsembleListing } from "../protocol/admin-location.ts";
 import { ignoreFailure, pairsOf } from "./commands.ts";
 import { addressKey, clientAddressOf, readListing } from "./find-members.ts";
 import { hasHiddenMembers } from "./health-rules.ts";
+import { MONITOR_LIMITS } from "./limits.ts";
 import type { Member } from "./member.ts";
-import { memberAt } from "./remote-member.ts";
+import { inSession, memberAt } from "./remote-member.ts";
+import { membershipIn } from "./server-state.ts";
 
 /** Reaches a member by its id: under the address that the ensemble uses, or else under one that the user has named. */
 export class MemberLocator {
   readonly #named: readonly ServerAddress[];
   readonly #options: ConnectOptions;
+  readonly #matchesById: boolean;
 
-  constructor(named: readonly ServerAddress[], options: ConnectOptions) {
+  /** @param matchesById false for a change of members, because two ensembles can have the same configuration */
+  constructor(named: readonly ServerAddress[], options: ConnectOptions, matchesById: boolean) {
+    this.#matchesById = matchesById;
     this.#named = named;
     this.#options = options;
   }
@@ -27,15 +32,14 @@ export class MemberLocator {
     const own =
       this.#addressIn(configured, id) ?? this.#addressIn(await this.#listingOf(this.#named[0]!), id);
     const response = own && (await this.#at(own).word(word).catch(ignoreFailure));
-    if (response) return response;
+    if (response || !this.#matchesById) return response ?? "";
     const others = this.#named.filter(
       (server) => own === undefined || addressKey(server) !== addressKey(own),
     );
     const responses = others.map(async (server) => {
-      const listing = await this.#listingOf(server);
-      // A connect string may also name a server of another ensemble, which has the same ids.
-      if (listing?.serverId !== id || hostsOf(listing) !== hostsOf(configured))
-        throw new Error("another server");
+      const isMember =
+        (await this.#listingOf(server))?.serverId === id && (await this.#isAmong(server, members));
+      if (!isMember) throw new Error("another server");
       return this.#at(server).word(word);
     });
     return Promise.any(responses).catch(() => "");
@@ -56,6 +60,22 @@ export class MemberLocator {
     return hasHiddenMembers(await Promise.all(readings));
   }
 
+  /** A connect string may also name a server of another ensemble, which has the same ids and even the same hosts. */
+  async #isAmong(server: ServerAddress, { servers }: Members): Promise<boolean> {
+    // One that does not serve accepts no session, and proves nothing.
+    if (!/^Mode: /m.test(await this.#at(server).word("srvr"))) return true;
+    const { text } = await inSession(
+      formatAddress(server),
+      this.#options,
+      MONITOR_LIMITS.memberTimeoutMs,
+      (client) => client.config(),
+    );
+    const reported = membershipIn(text)?.servers ?? [];
+    return servers.every((own) =>
+      reported.some((each) => each.id === own.id && sameQuorumAddresses(each, own)),
+    );
+  }
+
   #addressIn(listing: EnsembleListing | undefined, id: number): ServerAddress | undefined {
     const member = listing?.members.find((each) => each.id === id);
     return member && clientAddressOf(member, listing!, this.#named[0]!, this.#options.tls !== undefined);
@@ -68,8 +88,4 @@ export class MemberLocator {
   #at(server: ServerAddress): Member {
     return memberAt({ ...server, adminUrl: undefined }, this.#options);
   }
-}
-
-function hostsOf({ members }: EnsembleListing): string {
-  return String(members.map(({ id, host }) => `${id}=${host}`).sort());
 }

@@ -6,7 +6,7 @@ export interface Member {
   readonly dashboardUrl?: string | undefined;
   /** True if another member queries it. Members need not be able to reach each other's client and admin ports. */
   readonly isPeer?: boolean;
-  /** True if its address comes from another member. Behind a tunnel or a published port, it does not work. */
+  /** True if its address comes from a member that has located all others. Behind a tunnel, it does not work. */
   readonly isDiscovered?: boolean;
   /** Runs a command of its AdminServer and resolves with the JSON text. */
   command(command: string): Promise<string>;

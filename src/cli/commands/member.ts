@@ -45,7 +45,8 @@ const TIMEOUT_MS = 15_000;
 
 /** `menagerie member list`. */
 export function listMembers(invocation: MemberInvocation): Promise<number> {
-  return withEditor(invocation, async (editor, locator) => {
+  const { flags, variables } = invocation;
+  const list = async (editor: MemberEditor, locator: MemberLocator): Promise<void> => {
     const memberStates = await editor.memberStates();
     const { membership } = memberStates;
     const isHidden = await locator.hasHiddenMembers(memberStates);
@@ -77,6 +78,9 @@ export function listMembers(invocation: MemberInvocation): Promise<number> {
       `Configuration ${version}. Voters: ${voters}; ${isHidden ? "a quorum serves" : margin}.`,
       ...(isHidden ? [NAME_REACHABLE] : []),
     ]);
+  };
+  return editMembers(serverOf(flags, variables), connectOptionsOf(flags, variables), list, {
+    matchesById: true,
   });
 }
 
@@ -176,7 +180,7 @@ function recordMembers(
 
 function withEditor(
   { flags, variables }: MemberInvocation,
-  work: (editor: MemberEditor, locator: MemberLocator) => Promise<void>,
+  work: (editor: MemberEditor) => Promise<void>,
 ): Promise<number> {
   return editMembers(serverOf(flags, variables), connectOptionsOf(flags, variables), work);
 }
@@ -186,8 +190,9 @@ export async function editMembers(
   servers: string,
   options: ConnectOptions,
   work: (editor: MemberEditor, locator: MemberLocator) => Promise<void>,
+  { matchesById = false } = {},
 ): Promise<number> {
-  const locator = new MemberLocator(addressesOf(servers), options);
+  const locator = new MemberLocator(addressesOf(servers), options, matchesById);
   await requireUsableTls(options);
   // The configuration is outside of any chroot.
   const client = await connect(servers.replace(/\/.*/s, ""), { ...options, requestDeadlineMs: TIMEOUT_MS });

@@ -89,3 +89,13 @@ test("hidden members are not called down, and a member that is down is", async (
   const lacksQuorum = async () => (await at([1], "status")).out.includes("degraded: 0 of 3");
   await until("the last member has no leader", lacksQuorum, DEADLINE_MS, 250);
 });
+
+test("a named server of another ensemble on the same hosts is not taken for a member", async () => {
+  const [one, other] = await Promise.all([hiddenEnsemble(), hiddenEnsemble()]);
+  const servers = `${one.members[0]!.address},${other.members[1]!.address}`;
+  const { out } = await runMenagerie(["member", "list", "--json", "--server", servers]);
+  const states = JSON.parse(out).members.map(({ state }: { state: string }) => state);
+  expect(states.sort()).toEqual(["follower", "unreachable", "unreachable"]);
+  // Not even the same configuration proves enough for a change.
+  expect((await one.at(IDS, "member", "remove", "2", "--dry-run")).code).toBe(1);
+});

@@ -38,7 +38,7 @@ async function scriptedEnsemble() {
     state.questions++;
     if (state.down.has(serverId)) return "";
     if (word === "srvr") return "Zookeeper version: menagerie\nMode: follower\n";
-    const members = state.listed.map((id) => ({ id, host, port: ports[id], securePort: null }));
+    const members = state.listed.map((id) => ({ id, host, port: ports[id] ?? null, securePort: null }));
     const location = { address: host, port: adminPort, schemes: ["http"], path: "/commands", instance: "a" };
     return JSON.stringify({ state: "listening", ...location, serverId, members });
   };
@@ -198,4 +198,12 @@ test("only the first search warns of a named server that has been removed", asyn
   advance(10_000);
   await expect.poll(() => idsOf(members), { timeout: 120_000, interval: 5 }).toEqual([1, 2]);
   expect(warn).toHaveBeenCalledOnce();
+});
+
+test("no member may count as hidden while another, which may be the leader, has no address", async () => {
+  const { from, state } = await scriptedEnsemble();
+  const marks = async () => (await from([1]).all()).map(({ isDiscovered }) => isDiscovered === true);
+  expect(await marks()).toEqual([false, true, true]);
+  state.listed.push(4);
+  expect(await marks()).toEqual([false, false, false]);
 });
