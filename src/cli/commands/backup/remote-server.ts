@@ -81,10 +81,16 @@ export class RemoteServer implements Source {
     // The password must not travel over plain HTTP if the operator chose HTTPS.
     if (!url?.startsWith(this.#url.protocol)) throw this.#rejected(`is not the leader: ${advice}`);
     const leader = new RemoteServer(new URL(url), this.#identity);
-    await leader.checkpoint().catch((error: Error) => {
+    const { oldest } = await leader.checkpoint().catch((error: Error) => {
       if (!error.message.endsWith(NAME_THE_SERVER)) throw error;
       throw this.#rejected(`is not the leader, and ${leader.name} cannot be reached from here: ${advice}`);
     });
+    // Behind a tunnel, the leader's address can lead to another ensemble, whose data a restore would replace.
+    const here = await this.checkpoint().catch(() => undefined);
+    if (here !== undefined && here.damage === undefined && here.oldest?.ctime !== oldest?.ctime)
+      throw this.#rejected(
+        `is not the leader, and from here ${leader.name} leads to a server with other data: ${advice}`,
+      );
     return leader;
   }
 

@@ -87,6 +87,22 @@ test("a follower leads to its leader, but never with another protocol", async ()
     await expect(leaderAt(url)).rejects.toThrow("AdminServer of server 0");
 });
 
+test("a follower does not lead to a server with other data, unless its own are damaged", async () => {
+  const { name } = await serverWith({ backup: { checkpoint: { oldest: { czxid: 2, ctime: 1000 } } } });
+  const leaderFor = async (checkpoint: object) =>
+    (
+      await serverWith({
+        backup: { checkpoint },
+        leader: { json: { is_leader: false, leader_id: 0 } },
+        members: { json: { members: [{ server_id: 0, admin_url: `${name}/commands` }] } },
+      })
+    ).leader();
+  expect((await leaderFor({ oldest: { czxid: 2, ctime: 1000 } })).name).toBe(name);
+  expect((await leaderFor({ oldest: null, damage: "A gap." })).name).toBe(name);
+  for (const oldest of [{ czxid: 2, ctime: 2000 }, null])
+    await expect(leaderFor({ oldest })).rejects.toThrow("leads to a server with other data");
+});
+
 const BACKUP_ANSWERS: Record<string, Answer> = {
   intact: {},
   damaged: { checkpoint: { damage: "A gap." } },
