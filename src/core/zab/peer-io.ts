@@ -186,6 +186,8 @@ export interface Revote {
   readonly kind: "revote";
   /** Only if it supports this server. The others may already have decided with any other vote. */
   readonly ifSupporting?: number;
+  /** Only if the search has not reached this round. Overtaking it would send the voters of that round back again. */
+  readonly ifBeforeRound?: number;
 }
 
 /** Ends the member's role, and keeps it out of elections until `resume` (decision 44). */

@@ -237,7 +237,7 @@ export class Peer {
         this.#roles.repairReady();
         break;
       case "revote":
-        this.#roles.revote(input.ifSupporting);
+        this.#roles.revote(input);
         break;
       case "candidateRequired":
         this.#roles.requireCandidate(input.zxid);

@@ -149,9 +149,11 @@ export class VoteScreen {
   }
 
   tick(): void {
+    // Nobody repeats a vote to a member that has chosen its leader, so silence means nothing until that attempt ends.
+    const isJoining = this.#context.machine.role?.isServing === false;
     for (const sender of this.#senders.values()) {
       sender.lookingTicks--;
-      if (sender.claim !== undefined && --sender.claim.ticksLeft === 0) sender.claim = undefined;
+      if (!isJoining && sender.claim && --sender.claim.ticksLeft === 0) sender.claim = undefined;
     }
     this.release();
   }
@@ -262,7 +264,8 @@ export class VoteScreen {
     if (machine.state === "leading") this.#stepDownIfEmpty(sender);
     if (machine.role !== null) return;
     if (this.#respond(sender)) step({ kind: "revote" });
-    else if (this.#hasLeftRound(sender, before)) step({ kind: "revote", ifSupporting: machine.sid });
+    else if (this.#hasLeftRound(sender, before))
+      step({ kind: "revote", ifSupporting: machine.sid, ifBeforeRound: sender.vote.electionEpoch });
     for (const [ifSupporting, each] of this.#senders) {
       if (!this.#ignores(each)) continue;
       each.isIgnored = true;

@@ -186,6 +186,8 @@ test.each([
   [{ ifSupporting: 3 }, true],
   [{ ifSupporting: 2 }, false],
   [{ ifSupporting: 0 }, false],
+  [{ ifBeforeRound: 1 }, false],
+  [{ ifBeforeRound: 2 }, true],
 ])("a revote with %j withdraws a vote for 3: %s", (condition, withdraws) => {
   const { peer, step, tick, voteForThree } = looking();
   voteForThree(3);

@@ -251,6 +251,19 @@ test("an emptied member withdraws its support when it hears of a voter with more
   expect(step.mock.calls.flat()).toEqual([{ kind: "revote", ifSupporting: 2 }]);
 });
 
+test.each([
+  ["looks", null, true],
+  ["joins a leader", { isServing: false }, false],
+  ["serves", { isServing: true }, true],
+])("an emptied member that %s (%j) forgets a silent voter's txns: %s", (_, role, forgets) => {
+  const { admits, machine, screen, step } = electing(founded(1, 0), role);
+  override(machine, { currentEpoch: 0, lastZxid: ZXID_ZERO });
+  admits(3, OURS, { leader: 3 });
+  admits(2, founded(1, 5), { leader: 2, zxid: makeZxid(1, 5) });
+  for (let tick = 0; tick < 20; tick++) screen.tick();
+  expect(step.mock.calls.flat().some(({ from }) => from === 2)).toBe(forgets);
+});
+
 test("an emptied member does not lead for a voter that follows it, while another has txns", () => {
   const { admits, machine, screen, step } = electing(founded(1, 0));
   override(machine, { currentEpoch: 0, lastZxid: ZXID_ZERO });
@@ -311,7 +324,7 @@ test("a member that stays out stops serving read-only", () => {
 
 test.each([
   [1, []],
-  [2, [{ kind: "revote", ifSupporting: 1 }]],
+  [2, [{ kind: "revote", ifSupporting: 1, ifBeforeRound: 2 }]],
 ])("an empty supporter that changes its vote in round %i causes %j", (electionEpoch, expected) => {
   const { admits, step } = electing(OURS);
   admits(2, UNUSED, { leader: 1 });
