@@ -203,3 +203,12 @@ test("a learner believes that its leader has given up only after its first check
   monitor.received(3, status("leaderless"), learner);
   expect(disloyal).toHaveBeenCalledOnce();
 });
+
+test("a learner that dials beyond the deadline sends the token for which a winner of 0.8.0 withdraws", () => {
+  const { learnerIn, monitor, send, tick } = joining();
+  const learner = learnerIn("dialling");
+  send.mockImplementation(() => monitor.received(3, status("noted"), learner));
+  monitor.roleBegins(3, false);
+  for (let check = 0; check < 27; check++) tick(learner);
+  expect(send.mock.calls.map(([, { token }]) => token)).toEqual([...Array(25).fill(2), 3, 3]);
+});

@@ -68,10 +68,10 @@ describe.each(["drop", "reject"] as const)("a firewall that %ss connections to t
     expect(hasNode(cluster, 1, "/newest")).toBe(true);
   });
 
-  test("of that member is bypassed at its next deadline when another one with that log returns", () => {
+  test("of that member is bypassed when another one with that log returns", () => {
     const cluster = withNewestLog();
     cluster.start(2);
-    cluster.until(() => serving(cluster, 1, 2, 3), 21_000);
+    cluster.until(() => serving(cluster, 1, 2, 3), 10_000);
     expect(hasNode(cluster, 1, "/newest")).toBe(true);
   });
 
