@@ -77,9 +77,11 @@ const TOOLS: Record<"shell" | "dashboard", Tool> = {
   shell: {
     export: (fixture, root) =>
       shell(fixture, `export ${root} ${FILE}`).then(() => readFileSync(FILE, "utf8")),
-    import(fixture, text, root, existing) {
+    async import(fixture, text, root, existing) {
       writeFileSync(FILE, text);
-      return shell(fixture, `import ${FILE} ${root}${existing === "overwrite" ? " -f" : ""}`);
+      const err = await shell(fixture, `import ${FILE} ${root}${existing === "overwrite" ? " -f" : ""}`);
+      // Every import that creates znodes has this note, which is no warning about the file.
+      return err.replace(/^Note: The versions of recreated znodes start again at 0.*\n/m, "");
     },
   },
   dashboard: {

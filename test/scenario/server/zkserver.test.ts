@@ -237,7 +237,7 @@ describe("stop and status without a server", () => {
   });
 
   test("status of a server that has not opened its port yet", async () => {
-    const child = spawn("sleep", ["60"], { argv0: "zookeeper" });
+    const child = spawn("sleep", ["60"], { argv0: "zk-server.js start-foreground" });
     processes.push(child);
     checkout.write("data/zookeeper_server.pid", String(child.pid));
     const { code, stdout } = await zkServer("status");
