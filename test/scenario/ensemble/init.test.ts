@@ -148,14 +148,15 @@ test("a single server runs as written, and grows by --add", { timeout: 180_000 }
   const signIn = visitor.signIn({ user: "super", password: "guess" }).finally(() => dashboard.close());
   await expect(signIn).rejects.toThrow("UNPROVEN");
 
-  const { out } = await asAdmin("init", "--add", "127.0.0.2", "127.0.0.3", "--dir", directory);
+  // `init` prints `apply`, which apply.test.ts runs. The folders must also serve those who start them by hand.
+  await asAdmin("init", "--add", "127.0.0.2", "127.0.0.3", "--dir", directory);
   await Promise.all(["127.0.0.2", "127.0.0.3"].map(start));
-  const steps = [...out.matchAll(/^ {2}menagerie (member .*|status .*)$/gm)].map(([, step]) =>
-    step!.replaceAll("'", "").split(" "),
-  );
-  expect(steps).toHaveLength(5);
-  for (const step of steps.slice(0, -1)) expect(await asAdmin(...step)).toMatchObject({ code: 0 });
-  await succeeds(...steps.at(-1)!);
+  for (const id of ["2", "3"]) {
+    const line = `127.0.0.${id}:${port + 1}:${port + 2};;127.0.0.${id}:${port}`;
+    expect(await asAdmin("member", "add", id, line)).toMatchObject({ code: 0 });
+    expect(await asAdmin("member", "promote", id, "--wait", "10m")).toMatchObject({ code: 0 });
+  }
+  await succeeds("status", "--cluster");
   expect(await succeeds("member", "list")).toContain("Voters: 3");
   await using zk = await connect(`127.0.0.3:${port}`, { tls: pemOf("admin") });
   expect(await zk.exists("/early")).not.toBeNull();
