@@ -7,7 +7,6 @@ import { SessionTracker } from "../../src/core/session/session-tracker.ts";
 import { FlushProbe } from "../../src/core/zab/failure-detection/flush-probe.ts";
 import { ExpiryPause } from "../../src/core/zab/leader/expiry-pause.ts";
 import { Leader } from "../../src/core/zab/leader/leader.ts";
-import { Learner } from "../../src/core/zab/learner/learner.ts";
 import { leaderOf, member, start, untilServing } from "./script.ts";
 
 const fault = (kind: Fault["kind"], members: number[], durationMs = 0): Fault => ({
@@ -25,10 +24,9 @@ const schedule = (flushMs: number, ...faults: Fault[]): Schedule => ({
   faults,
 });
 
-/** The followers give up on a slow successor, which does not notice. */
-function abandonSuccessor(): void {
-  vi.spyOn(Learner.prototype, "phase", "get").mockReturnValue("dialling");
-  vi.spyOn(Leader.prototype, "isQuorumConnected", "get").mockReturnValue(true);
+/** A slow successor gives up at its deadline, although its quorum is connected. */
+function abandonSuccession(): void {
+  vi.spyOn(Leader.prototype, "isQuorumConnected", "get").mockReturnValue(false);
 }
 
 function expireWithoutQuorum(): void {
@@ -40,7 +38,7 @@ function expireWithoutQuorum(): void {
 }
 
 it.each<[string, number, () => unknown]>([
-  ["the leader stops on slow disks", 223, abandonSuccessor],
+  ["the leader stops on slow disks", 153, abandonSuccession],
   [
     "the leader pauses on slow disks",
     151,
@@ -73,6 +71,7 @@ it.each([
 });
 
 it.each([
+  ["the leader stops while flushes take 2 s", 223],
   ["a reconnect waits for a quorum", 311],
   ["a follower cannot reach the successor", 1339],
   ["an overdue acknowledgement arrives before the next ping", 1965],
