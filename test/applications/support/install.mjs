@@ -2,7 +2,12 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { cached, run } from "../../interop/peers/step.mjs";
 
-const APPLICATIONS = process.env.APPLICATIONS?.split(",").filter(Boolean) ?? ["kafka", "curator", "solr", "flink"];
+const APPLICATIONS = process.env.APPLICATIONS?.split(",").filter(Boolean) ?? [
+  "kafka",
+  "curator",
+  "solr",
+  "flink",
+];
 const CACHE = join(import.meta.dirname, "../../../.cache/applications");
 const COPY_JARS = "org.apache.maven.plugins:maven-dependency-plugin:3.6.1:copy-dependencies";
 
