@@ -27,7 +27,7 @@ export function candidatesOf(root: string, changes: readonly SubtreeChange[]): C
   return [...bySession.values()].map((deletions) => ({
     deletions,
     mayBeFinishedJobs:
-      deletions.some(({ path }) => path === jobOf(root, path)) &&
+      deletions.some(({ path }) => trailingSequence(path) !== undefined) &&
       deletions.every(({ path, zxid }, at) => {
         const job = jobOf(root, path);
         const previous = deletions[at - 1];
