@@ -295,7 +295,10 @@ async function search(
     if (line.type === "range") range = line;
     if (line.type !== "change") continue;
     zxids.push(Number(line.zxid));
-    if (line.path === root || (line.before ?? line.after)?.mode !== "ephemeral") changes.push(changeOf(line));
+    if (line.path !== root && (line.before ?? line.after)?.mode === "ephemeral") continue;
+    const change = changeOf(line);
+    if (line.path !== root && cancelsOut(changes.at(-1), change)) changes.pop();
+    else changes.push(change);
   }
   changes.length = 1 + endOf(root, changes);
   const canWiden = zxids.length >= last && step + 1 < WINDOWS.length;
@@ -313,6 +316,11 @@ async function search(
     start,
     notes: [...notes, `Deletions up to ${range?.from} were not searched, and are left out`],
   };
+}
+
+/** Whether a txn has created a znode and deleted it at once, as a worker does with a marker. Nothing was lost there. */
+function cancelsOut(previous: SubtreeChange | undefined, { kind, zxid, path }: SubtreeChange): boolean {
+  return kind === "delete" && previous?.kind === "create" && previous.zxid === zxid && previous.path === path;
 }
 
 /** The deletions before `start` whose znodes were still missing then, oldest first. */

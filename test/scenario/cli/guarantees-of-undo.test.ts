@@ -4,9 +4,10 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { createQuota } from "../../../src/actions/quota.ts";
 import type { Client } from "../../../src/client/client.ts";
-import { OPEN_ACL, op, parseAcl } from "../../../src/client/index.ts";
+import { connect, OPEN_ACL, op, parseAcl } from "../../../src/client/index.ts";
 import { zxidText } from "../../../src/protocol/zxid.ts";
 import { WorkerQueue } from "../../../src/recipes/index.ts";
+import { recordStart } from "../../../src/recipes/queues/interruptions.ts";
 import { SILENT_LOG } from "../../../src/server/start-server.ts";
 import { createNodeDisk } from "../../../src/storage/node-disk.ts";
 import { type FrontEnds, startFrontEnds, UNDO_DRY_RUNS, UNDOS } from "../../support/cli/front-ends.ts";
@@ -245,6 +246,21 @@ describe("undo PATH beside a worker", () => {
     await app.finishJobs(1);
     await anyone.deleteAll(app.root);
     await expectChoice(app);
+  });
+
+  test("and if another worker had just started a job again", async () => {
+    const app = await shop();
+    const { path } = await zk.create(`${app.root}/job-`, { mode: "persistent-sequential" });
+    await zk.set(path, "the first attempt");
+    const stat = (await zk.exists(path))!;
+    await zk.set(path, "the second attempt");
+    const finished = await zk.create(`${app.root}/job-`, { mode: "persistent-sequential" });
+    await using other = await connect(at.address);
+    await recordStart(other, { path, stat });
+    await zk.delete(finished.path);
+    await anyone.deleteAll(app.root);
+    await expectChoice(app);
+    expect([await size(path), await size(finished.path)]).toEqual([1, 0]);
   });
 
   test.each([0, 3, 12])("restores the subtree and no job if %i jobs were finished since", async (count) => {

@@ -198,6 +198,27 @@ test.each<[string, Change[][]]>([
   await expect(choose(...phases)).rejects.toThrow(new RegExp(`${UNCLEAR}.*would run again`, "s"));
 });
 
+/** What a worker writes in one txn when it starts a job again. */
+const markerAt = (zxid: number): Change[] =>
+  (["create", "delete"] as const).map((kind) => [
+    kind,
+    `${job(2)}/attempt`,
+    { session: "0xe", zxid: `${zxid}` },
+  ]);
+const WITH_JOB: Change[] = [["delete", job(2)], ...DELETION];
+
+test("a znode that existed only within a txn does not hide a finished job", async () => {
+  const choice = choose(CREATION, JOBS.slice(0, 2), [...markerAt(35), FINISHED, ...WITH_JOB]);
+  await expect(choice).rejects.toThrow(new RegExp(`${UNCLEAR}.*would run again`, "s"));
+});
+
+test("a znode that existed only within a txn is no deletion to undo", async () => {
+  expect((await choose(CREATION, [JOBS[1]!], [...markerAt(34), ...WITH_JOB])).from).toBe("0x22");
+  expect((await choose(CREATION, [JOBS[1]!], PARTIAL, markerAt(36))).paths).toEqual(
+    new Set(["/t/29", "/t/28"]),
+  );
+});
+
 test("jobs are restored if they are the only deletion, or were deleted together in one txn", async () => {
   expect((await choose(CREATION, JOBS, [FINISHED])).paths).toEqual(new Set([job(1)]));
   const together = [1, 2].map((number): Change => ["delete", job(number), { zxid: "37" }]);
