@@ -17,6 +17,7 @@ export const RELEASED_COMMITS = [
   "ae4e6f32",
   "91945877",
   "5f255831",
+  "6aa2a61d",
 ] as const;
 
 const BUILDS = join(REPOSITORY, ".cache/reliability/releases");

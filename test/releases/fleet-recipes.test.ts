@@ -14,7 +14,7 @@ import { extract } from "./support/released-tests.ts";
 const DEADLINE_MS = 40_000;
 const today = { ...client, ...recipes };
 
-describe.each(["91945877", "5f255831"])("%s", (commit) => {
+describe.each(["91945877", "5f255831", "6aa2a61d"])("%s", (commit) => {
   const root = temporaryDirectory("release");
   let release: typeof today;
 

@@ -1,5 +1,5 @@
 import { execFile } from "node:child_process";
-import { readFileSync } from "node:fs";
+import { readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
 import { startTestServer } from "../../src/testing/index.ts";
@@ -9,22 +9,28 @@ import { runMenagerie } from "../support/cli/run-menagerie.ts";
 import { bundle } from "../support/repository/bundle.ts";
 import { extract } from "./support/released-tests.ts";
 
-it("today's gauge file continues every series of the one from 5f255831", async () => {
-  const release = directoryWith();
-  extract("5f255831", ["src"], release);
-  await bundle([join(release, "src/cli/main.ts")], release);
-  const server = await startTestServer();
-  onTestFinished(() => server.close());
-  await startBrokenShop(await server.connect(), "/shop");
-  const file = join(release, "shop.prom");
-  const args = ["apps", "/shop", "--prometheus-file", file, "--server", server.connectString];
-  const series = () => readFileSync(file, "utf8").match(/^menagerie_.*\}/gm)!;
+it.each(["5f255831", "6aa2a61d"])(
+  "today's gauge file continues every series of the one from %s",
+  async (commit) => {
+    const release = directoryWith();
+    extract(commit, ["src"], release);
+    await bundle([join(release, "src/cli/main.ts")], release);
+    const server = await startTestServer();
+    onTestFinished(() => server.close());
+    await startBrokenShop(await server.connect(), "/shop");
+    const file = join(release, "shop.prom");
+    const args = ["apps", "/shop", "--prometheus-file", file, "--server", server.connectString];
+    const series = () => readFileSync(file, "utf8").match(/^menagerie_.*\}/gm)!;
 
-  await new Promise((done) => execFile(process.execPath, [join(release, "main.mjs"), ...args], done));
-  const [released, releasedText] = [series(), readFileSync(file, "utf8")];
-  await runMenagerie(args);
+    await new Promise((done) => execFile(process.execPath, [join(release, "main.mjs"), ...args], done));
+    const [released, releasedText] = [series(), readFileSync(file, "utf8")];
+    const releasedMode = statSync(file).mode;
+    await runMenagerie(args);
 
-  expect(released.join()).toContain("dead_letters");
-  expect(readFileSync(file, "utf8")).not.toBe(releasedText);
-  expect(series()).toEqual(expect.arrayContaining(released));
-});
+    expect(released.join()).toContain("dead_letters");
+    expect(readFileSync(file, "utf8")).not.toBe(releasedText);
+    expect(series()).toEqual(expect.arrayContaining(released));
+    // An exporter that runs as another user must still be able to read it.
+    expect(statSync(file).mode & releasedMode).toBe(releasedMode);
+  },
+);

@@ -5,9 +5,11 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { parse, parseAllDocuments } from "yaml";
+import { extract } from "../../releases/support/released-tests.ts";
 import { REPOSITORY, validate } from "./deployment.ts";
 
-const CHART = join(REPOSITORY, "deploy/helm/menagerie");
+const CHART_PATH = "deploy/helm/menagerie";
+const CHART = join(REPOSITORY, CHART_PATH);
 const read = (name: string): string => readFileSync(join(REPOSITORY, name), "utf8");
 const S3 = { endpoint: "http://s3.test", credentialsSecret: "s3", passwordSecret: "key" };
 const PEERS = [{ podSelector: { matchLabels: { role: "a" } } }];
@@ -85,12 +87,14 @@ beforeAll(async () => {
 afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
 /** Runs a command of Helm that needs no cluster. */
-function helm(values: object, ...args: string[]) {
+function helmOn(chart: string, values: object, ...args: string[]) {
   const file = join(directory, "values.json");
   writeFileSync(file, JSON.stringify(values));
   const options = { env: { HOME: directory }, encoding: "utf8" } as const;
-  return spawnSync(join(bin, "helm"), [...args, CHART, "--values", file], options);
+  return spawnSync(join(bin, "helm"), [...args, chart, "--values", file], options);
 }
+
+const helm = (values: object, ...args: string[]) => helmOn(CHART, values, ...args);
 
 function render(values: object, ...args: string[]) {
   const { status, stdout, stderr } = helm(values, "template", "zk", ...args);
@@ -157,6 +161,25 @@ test("the values of 5f255831 still end the sessions of a restore, and add no vol
   });
   expect(JSON.stringify(servers.template)).toContain("RESTORE_END_SESSIONS");
   expect(servers.volumeClaimTemplates).toMatchObject([{ metadata: { name: "data" } }]);
+});
+
+test("the values of 6aa2a61d keep its volume claims, and mount them at the same paths", () => {
+  extract("6aa2a61d", [CHART_PATH], directory);
+  const releasedChart = join(directory, CHART_PATH);
+  const values = parse(readFileSync(join(releasedChart, "values.yaml"), "utf8"));
+  values.persistence.log = { enabled: true, size: "2Gi", storageClass: "fast" };
+  const storageOf = ({ stdout }: { stdout: string }) => {
+    const objects = parseAllDocuments(stdout).map((document) => document.toJS());
+    const { metadata, spec } = objects.find((object) => object?.kind === "StatefulSet");
+    const { volumeMounts, env } = spec.template.spec.containers[0];
+    const isOfVolume = ({ name }: { name: string }) => ["data", "datalog", "LOG_VOLUME"].includes(name);
+    // Kubernetes names a claim after its template and its StatefulSet, and rejects a change of the templates.
+    const claims = { of: metadata.name, templates: spec.volumeClaimTemplates };
+    return { claims, uses: [...volumeMounts, ...env].filter(isOfVolume) };
+  };
+  const released = storageOf(helmOn(releasedChart, values, "template", "zk"));
+  expect(released.uses).toHaveLength(3);
+  expect(storageOf(helm(values, "template", "zk"))).toEqual(released);
 });
 
 test("the number of replicas is not in the pod template, so scaling restarts no server", () => {

@@ -73,13 +73,19 @@ function changedTests(...commits: string[]): string[] {
     .filter((file) => file !== "" && !EXCLUDED.includes(file));
 }
 
+/** They share one listener, because Node.js warns of more than ten. */
+const extracted: string[] = [];
+
 /**
  * Extracts a release from the git history and points its tests at today's build. Returns the directory. The other
  * sources stay, because the tests build their fake servers from them.
  */
 export function extractTests({ commit }: Release): string {
   const directory = realpathSync(mkdtempSync(join(tmpdir(), `menagerie-release-${commit}-`)));
-  process.once("exit", () => rmSync(directory, { recursive: true, force: true }));
+  if (extracted.push(directory) === 1)
+    process.once("exit", () => {
+      for (const each of extracted) rmSync(each, { recursive: true, force: true });
+    });
   extract(commit, ["src", "sim", "test", "examples", "scripts", "package.json", "tsconfig.json"], directory);
   symlinkSync(join(ROOT, "node_modules"), join(directory, "node_modules"));
   for (const [entry, modules] of Object.entries(REPLACED)) {

@@ -1,38 +1,7 @@
-import { spawnSync } from "node:child_process";
-import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { dirname, join } from "node:path";
-import { expect, it, onTestFinished } from "vitest";
-import { temporaryDirectory } from "../../support/servers/test-server.ts";
-
-const SCRIPTS = join(import.meta.dirname, "../../../deploy/helm/menagerie/scripts");
-
-/** The chart's scripts, with the mounts of a pod moved into a temporary directory. */
-function pod() {
-  const root = temporaryDirectory("chart");
-  onTestFinished(() => rmSync(root, { recursive: true, force: true }));
-  const write = (name: string, text = ""): void => {
-    mkdirSync(dirname(join(root, name)), { recursive: true });
-    writeFileSync(join(root, name), text, { mode: 0o700 });
-  };
-  for (const name of readdirSync(SCRIPTS)) {
-    const text = readFileSync(join(SCRIPTS, name), "utf8");
-    write(`chart/${name}`, text.replace(/(?<![\w/])\/(chart|conf|data|secrets)\b/g, `${root}/$1`));
-  }
-  for (const name of ["chart/zoo.cfg", "conf/zoo.cfg", "secrets/auth/admin-password"]) write(name, "x");
-  write("secrets/auth/quorum-password", "x");
-  const env = {
-    PATH: `${root}/bin:${dirname(process.execPath)}:${process.env.PATH}`,
-    POD_NAME: "zk-0",
-    MEMBER_ADDRESS: "",
-    MENAGERIE_SERVER: "zk-0:2181",
-    BOOTSTRAP_UNTIL: "",
-    RESTORE_AT: "",
-    RESTORE_ENDPOINT: "",
-  };
-  const run = (script: string, variables = {}) =>
-    spawnSync("bash", [join(root, "chart", script)], { env: { ...env, ...variables } }).status;
-  return { root, write, run, has: (name: string) => existsSync(join(root, name)) };
-}
+import { mkdirSync, rmSync } from "node:fs";
+import { join } from "node:path";
+import { expect, it } from "vitest";
+import { pod } from "../../support/servers/chart-pod.ts";
 
 it("a rollback to a release whose restore was abandoned keeps the data written since", () => {
   const { root, write, run, has } = pod();

@@ -45,7 +45,7 @@ export const RELEASES: readonly Release[] = [
     hasRecipeFiles: true,
     hasRevocationLists: true,
   },
-  ...["4142a6e0", "ae4e6f32", "91945877", "5f255831"].map((commit) => ({
+  ...["4142a6e0", "ae4e6f32", "91945877", "5f255831", "6aa2a61d"].map((commit) => ({
     commit,
     recording: recording(commit),
     hasOperatorFiles: true,
