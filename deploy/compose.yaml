@@ -14,7 +14,6 @@ x-settings: &settings
   ZOO_CFG_EXTRA: >-
     clientPort=2181 quorumListenOnAllIPs=true history.recordClients=true
     admin.publishedOnLoopback=true admin.trustLocalCallers=true admin.rateLimiterIntervalInMS=0
-    admin.memberUrls=1=http://zoo1:8080,2=http://zoo2:8081,3=http://zoo3:8082
   ZOO_INIT_LIMIT: "10"
   ZOO_SYNC_LIMIT: "5"
   ZOO_AUTOPURGE_PURGEINTERVAL: "1"
@@ -26,13 +25,13 @@ x-member: &member
   stop_grace_period: 30s
   # A member is healthy while it serves in a quorum.
   healthcheck:
-    test: curl --fail --silent --noproxy 127.0.0.1 http://127.0.0.1:$$((8079 + $$ZOO_MY_ID))/health/ready
+    test: curl --fail --silent --noproxy 127.0.0.1 http://127.0.0.1:8080/health/ready
     interval: 5s
     timeout: 5s
     retries: 3
     start_period: 60s
 
-# Each AdminServer has the same port inside and outside, so that the commands on the host find it.
+# `admin.publishedPort` tells the commands on the host where they find a member's AdminServer.
 services:
   zoo1:
     <<: *member
@@ -48,8 +47,8 @@ services:
     environment:
       <<: *settings
       ZOO_MY_ID: "2"
-      SERVER_JVMFLAGS: -Dzookeeper.admin.serverPort=8081
-    ports: ["127.0.0.1:2182:2181", "127.0.0.1:8081:8081"]
+      SERVER_JVMFLAGS: -Dzookeeper.admin.publishedPort=8081
+    ports: ["127.0.0.1:2182:2181", "127.0.0.1:8081:8080"]
     volumes: ["data2:/data", "datalog2:/datalog"]
   zoo3:
     <<: *member
@@ -57,8 +56,8 @@ services:
     environment:
       <<: *settings
       ZOO_MY_ID: "3"
-      SERVER_JVMFLAGS: -Dzookeeper.admin.serverPort=8082
-    ports: ["127.0.0.1:2183:2181", "127.0.0.1:8082:8082"]
+      SERVER_JVMFLAGS: -Dzookeeper.admin.publishedPort=8082
+    ports: ["127.0.0.1:2183:2181", "127.0.0.1:8082:8080"]
     volumes: ["data3:/data", "datalog3:/datalog"]
 
 volumes:

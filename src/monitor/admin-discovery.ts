@@ -38,6 +38,8 @@ export async function discoverAdmin(server: ServerAddress, client: ConnectOption
     const location = parseLocation(await member.word(ADMIN_WORD).catch(() => ""));
     if (location === undefined) return silent;
     if (location.state !== "starting" || attempt === STARTING.attempts) {
+      const published = await publishedUrlOf(server, location, client);
+      if (published !== undefined) return { url: published };
       const isHere =
         location.state === "listening" && isLoopback(location.address) && (await isOwnHost(server.host));
       const found = adminUrlOf(server, location, client.tls !== undefined, isHere);
@@ -48,6 +50,23 @@ export async function discoverAdmin(server: ServerAddress, client: ConnectOption
     }
     await sleep(STARTING.pauseMs);
   }
+}
+
+/** The URL of the AdminServer's published port, if the caller is on the container's host. */
+async function publishedUrlOf(
+  server: ServerAddress,
+  location: AdminLocation,
+  client: ConnectOptions,
+): Promise<string | undefined> {
+  if (location.state !== "listening" || !isLoopback(server.host)) return undefined;
+  const { publishedPort: port, instance } = location;
+  if (!isPort(port)) return undefined;
+  const { url } = adminUrlOf(server, { ...location, address: "", port }, client.tls !== undefined);
+  return url !== undefined && (await whyNotInstance(url, instance, client)) === undefined ? url : undefined;
+}
+
+function isPort(port: number | undefined): port is number {
+  return Number.isInteger(port) && port! > 0 && port! < 65_536;
 }
 
 /**
@@ -75,7 +94,7 @@ function parseLocation(text: string): AdminLocation | undefined {
     const location = JSON.parse(text);
     if (location.state === "off" || location.state === "starting") return location;
     const { address, port, schemes, path, instance } = location;
-    const isValid = /^[\w.:%-]*$/.test(address) && port > 0 && port < 65_536 && Number.isInteger(port);
+    const isValid = /^[\w.:%-]*$/.test(address) && isPort(port);
     const isHost = address === "" || URL.canParse(`http://${formatAddress({ host: address, port })}`);
     return isValid &&
       isHost &&

@@ -12,6 +12,8 @@ export type AdminLocation =
       /** The bound address, which may be a wildcard or a loopback address. */
       readonly address: string;
       readonly port: number;
+      /** `admin.publishedPort`. */
+      readonly publishedPort?: number;
       readonly schemes: readonly ("http" | "https")[];
       /** The path below which the commands are. */
       readonly path: string;

@@ -67,3 +67,15 @@ it("each service of Compose gets the volumes and the id that it had", () => {
   expect(released.services.flatMap(({ mounts }) => mounts)).toHaveLength(6);
   expect(storageOf(projectIn(ROOT))).toEqual(released);
 });
+
+it("each service of Compose keeps its ports, on the host and for the other services", () => {
+  const portsOf = ({ services }: Project) => Object.values(services).map(({ ports }) => ports);
+  expect(portsOf(projectIn(ROOT))).toEqual(portsOf(projectIn(releasedFiles())));
+});
+
+it("each service of Compose reports the port under which the host reaches its AdminServer", () => {
+  for (const { environment, ports } of Object.values(projectIn(ROOT).services)) {
+    const reported = /admin\.publishedPort=(\d+)/.exec(environment.SERVER_JVMFLAGS ?? "")?.[1] ?? 8080;
+    expect(ports).toContain(`127.0.0.1:${reported}:8080`);
+  }
+});

@@ -174,6 +174,14 @@ export const adminOptions = {
     default: false,
     since: "Menagerie 0.9",
   }),
+  /** In a container: the AdminServer's port on the host's loopback address, where the commands on the host find it. */
+  publishedPort: passThrough({
+    key: "admin.publishedPort",
+    type: orNull(port()),
+    default: null,
+    defaultText: "`admin.serverPort`",
+    since: "Menagerie 0.9",
+  }),
   /** The certificate subject, such as `CN=admin`, that alone may change the ACL of `/` in a new ensemble. */
   initialAdministrator: passThrough({
     key: "admin.initialAdministrator",

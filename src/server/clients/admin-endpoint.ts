@@ -53,7 +53,7 @@ export class AdminEndpoint {
   /** Records the running AdminServer, or null if it failed to start. */
   started(server: RunningAdmin | null): void {
     this.#server = server;
-    const { address, commandUrl: path, forcesHttps, isPortUnified } = this.#config;
+    const { address, commandUrl: path, forcesHttps, isPortUnified, publishedPort } = this.#config;
     const schemes = [
       ...(forcesHttps ? [] : ["http" as const]),
       ...(forcesHttps || isPortUnified ? ["https" as const] : []),
@@ -61,6 +61,14 @@ export class AdminEndpoint {
     this.#location =
       server === null
         ? { state: "off" }
-        : { state: "listening", address, port: server.port, schemes, path, instance: server.instance };
+        : {
+            state: "listening",
+            address,
+            port: server.port,
+            schemes,
+            path,
+            instance: server.instance,
+            ...(publishedPort ? { publishedPort } : {}),
+          };
   }
 }

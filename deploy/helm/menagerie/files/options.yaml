@@ -21,6 +21,7 @@ admin.memberUrls: {}
 admin.needClientAuth: {}
 admin.portUnification: {}
 admin.publishedOnLoopback: {}
+admin.publishedPort: {"pattern":"^([+-]?([0-9]+|(0[xX]|#)[0-9a-fA-F]+))?$","min":0,"max":65535,"allowed":"a whole number (0..65535)"}
 admin.rateLimiterIntervalInMS: {"pattern":"^([+-]?([0-9]+|(0[xX]|#)[0-9a-fA-F]+))?$","min":0,"max":2147483647,"allowed":"a whole number (0 or more ms)"}
 admin.restore.enabled: {}
 admin.restore.maxBytes: {"pattern":"^([+-]?([0-9]+|(0[xX]|#)[0-9a-fA-F]+))?$","min":1,"max":9007199254740991,"allowed":"a whole number (1 or more bytes)"}
