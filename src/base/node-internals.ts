@@ -22,3 +22,8 @@ export const USES_NODE_INTERNALS: boolean = mayUseInternals(
   process.versions,
   () => process.env.MENAGERIE_PLAIN_STREAMS,
 );
+
+/** The file with the CAs that Node.js trusts beside its own, if there is one. */
+export function extraCaFile(): string | undefined {
+  return process.env.NODE_EXTRA_CA_CERTS || undefined;
+}

@@ -1,39 +1,74 @@
-import { X509Certificate } from "node:crypto";
-import { createSecureContext, type SecureContextOptions } from "node:tls";
+import { createPrivateKey, X509Certificate } from "node:crypto";
+import { createSecureContext, type SecureContext, type SecureContextOptions } from "node:tls";
+import { HAS_OPENSSL } from "../tls/runtime-checks.ts";
 import { CERTIFICATE_LABEL, pemBlocks, pemText } from "../tls/stores/pem.ts";
-import { isValid, readStores, type Store } from "../tls/stores/read-store.ts";
+import { fitsRole, isValid, readStores, type Store } from "../tls/stores/read-store.ts";
 import type { TlsConnectionOptions } from "./dial-options.ts";
 import { certificatesIn } from "./runtime-anchors.ts";
 
 /*
  * The files of `caFile`, `certFile`, `keyFile` and `pfxFile` are read like a server's stores. Earlier releases passed them
- * to OpenSSL, so whatever OpenSSL can use stays usable, even if a server would reject it.
+ * to OpenSSL, so whatever OpenSSL can use stays usable, even if a server would reject it. Contents that a program passes
+ * itself have the same reader, but what that rejects is left to OpenSSL.
  */
 
 type Identity = Pick<TlsConnectionOptions, "cert" | "key" | "pfx">;
+type Pem = string | Buffer;
+type Source = Store & { readonly isFile: boolean };
 
 /**
- * Replaces the contents that come from a named file by what node:tls takes.
+ * Replaces the keys and certificates by what node:tls takes.
  * @throws StoreError with the name of the file and the cause
  */
 export async function withNamedFiles(options: TlsConnectionOptions): Promise<TlsConnectionOptions> {
-  const [ca, cert, key, pfx] = (["ca", "cert", "key", "pfx"] as const).map((kind) => storeOf(options, kind));
+  const [cert, key, pfx] = (["cert", "key", "pfx"] as const).map((kind) => sourceOf(options, kind));
   return {
     ...options,
-    ...(ca?.isFile && { ca: await trustedIn({ ...ca, password: undefined }) }),
-    ...(cert && key && (cert.isFile || key.isFile) && (await identityIn(cert, key))),
-    ...(pfx?.isFile && (await identityInPfx(pfx))),
+    ...(options.ca && { ca: await openedCa(options, options.ca) }),
+    ...(cert && key && (await openedPair(cert, key))),
+    ...(pfx && (await identityInPfx(pfx).catch(ignoreUnless(pfx.isFile)))),
   };
 }
 
-function storeOf(
-  options: TlsConnectionOptions,
-  kind: "ca" | "cert" | "key" | "pfx",
-): (Store & { readonly isFile: boolean }) | undefined {
+function sourceOf(options: TlsConnectionOptions, kind: "ca" | "cert" | "key" | "pfx"): Source | undefined {
   const [file, contents] = [options[`${kind}File`], options[kind]];
   if (typeof contents !== "string" && !(contents instanceof Uint8Array)) return undefined;
   const isFile = file !== undefined && typeof contents !== "string";
   return { name: isFile ? file : kind, bytes: Buffer.from(contents), password: options.passphrase, isFile };
+}
+
+function ignoreUnless(isFile: boolean): (error: unknown) => undefined {
+  return (error) => {
+    if (isFile) throw error;
+  };
+}
+
+async function openedCa(options: TlsConnectionOptions, ca: Pem | Pem[]): Promise<Pem | Pem[]> {
+  const open = async (part: Pem, caFile?: string): Promise<Pem> => {
+    const source = sourceOf({ ca: part, caFile }, "ca");
+    return (source && (await trustedIn(source).catch(ignoreUnless(source.isFile)))) ?? part;
+  };
+  return Array.isArray(ca) ? Promise.all(ca.map((part) => open(part))) : open(ca, options.caFile);
+}
+
+async function openedPair(cert: Source, key: Source): Promise<Identity | undefined> {
+  if (cert.isFile || key.isFile) return identityIn(cert, key);
+  return beginsWithUsablePair(cert, key) ? undefined : identityIn(cert, key).catch(() => undefined);
+}
+
+/** OpenSSL takes the first certificate and the first key. */
+function beginsWithUsablePair(cert: Store, { bytes, password = "" }: Store): boolean {
+  try {
+    const key = createPrivateKey({ key: Buffer.from(bytes), passphrase: password });
+    const own = new X509Certificate(Buffer.from(cert.bytes).toString());
+    return own.checkPrivateKey(key) && suitsClient(own);
+  } catch {
+    return false;
+  }
+}
+
+function suitsClient(own: X509Certificate): boolean {
+  return isValid(own, Date.now()) && fitsRole(own, "client");
 }
 
 async function trustedIn(trustStore: Store): Promise<string> {
@@ -65,7 +100,7 @@ async function identityIn(certificates: Store, keyStore: Store): Promise<Identit
     return { key, cert: cert + furtherIssuers(pem.cert ?? "", cert!) };
   } catch (error) {
     const isComplete = pem.cert?.includes("CERTIFICATE") && pem.key?.includes("PRIVATE KEY");
-    if (isComplete && isUsable({ ...pem, passphrase: keyStore.password })) return pem;
+    if (isComplete && contextOf({ ...pem, passphrase: keyStore.password })) return pem;
     throw error;
   }
 }
@@ -79,16 +114,23 @@ function furtherIssuers(file: string, chain: string): string {
 
 /** OpenSSL comes first here, because it also trusts the CAs in the file. */
 async function identityInPfx(keyStore: Store): Promise<Identity> {
-  if (isUsable({ pfx: Buffer.from(keyStore.bytes), passphrase: keyStore.password })) return {};
-  const { key, cert } = await readStores({ keyStore }, Date.now(), "client");
-  return { key, cert, pfx: undefined };
+  const opened = contextOf({ pfx: Buffer.from(keyStore.bytes), passphrase: keyStore.password });
+  if (opened === undefined) {
+    const { key, cert } = await readStores({ keyStore }, Date.now(), "client");
+    return { key, cert, pfx: undefined };
+  }
+  // Only Node.js tells which certificate it has taken.
+  const taken: unknown = HAS_OPENSSL && opened.context.getCertificate?.();
+  if (taken instanceof Uint8Array && suitsClient(new X509Certificate(taken))) return {};
+  const { withOneKey } = await import("./pfx-choice.ts");
+  // OpenSSL may open a file that we cannot.
+  return { pfx: await withOneKey(keyStore).catch(() => Buffer.from(keyStore.bytes)) };
 }
 
-function isUsable(options: SecureContextOptions): boolean {
+function contextOf(options: SecureContextOptions): SecureContext | undefined {
   try {
-    createSecureContext(options);
-    return true;
+    return createSecureContext(options);
   } catch {
-    return false;
+    return undefined;
   }
 }

@@ -1,5 +1,6 @@
 import { readFile } from "node:fs/promises";
 import { isDeepStrictEqual } from "node:util";
+import { extraCaFile } from "../../base/node-internals.ts";
 import { clearTimeout, performance, setTimeout } from "../../base/real-time.ts";
 import { pemText } from "../tls/stores/pem.ts";
 import { type ClientTls, openClientTls } from "./client-tls.ts";
@@ -11,6 +12,9 @@ const WAIT_MS = 500;
 /** After this time a read counts as failed, and the next connection starts another. */
 const READ_MS_MAX = 30_000;
 
+const EMPTY_CA =
+  "the TLS option ca is empty, so the system's CAs are trusted. Leave it out if that is intended";
+
 const SOURCES = new WeakMap<TlsConnectionOptions, TlsSource>();
 
 /** The keys and certificates for a new connection. @throws Error that says which option cannot be used */
@@ -18,6 +22,12 @@ export function clientTlsOf(options: TlsConnectionOptions): Promise<ClientTls> {
   const source = SOURCES.get(options) ?? new TlsSource(options);
   SOURCES.set(options, source);
   return source.current();
+}
+
+/** The CAs of `NODE_EXTRA_CA_CERTS`. Like Node.js, we go on without a file that cannot be read. */
+export async function extraCas(): Promise<Buffer | undefined> {
+  const file = extraCaFile();
+  return file === undefined ? undefined : readFile(file).catch(() => undefined);
 }
 
 /** Reads a client's TLS files, or calls its function, for each connection, and keeps the last good contents. */
@@ -78,6 +88,7 @@ class TlsSource {
       return this.#latest.opened;
     checkComplete(contents, this.#options, this.#good === undefined);
     if (this.#good !== undefined) checkRestrictions(contents, this.#good.options);
+    if (this.#latest === undefined && trustsSystemUnasked(contents)) this.#warn(EMPTY_CA);
     const opened = withNamedFiles(contents)
       .then(openClientTls)
       .then((tls) => {
@@ -93,7 +104,10 @@ class TlsSource {
   #report(problem: string): void {
     if (this.#good === undefined || problem === this.#reported) return;
     this.#reported = problem;
-    const message = `the earlier TLS certificates stay in use, because the new ones cannot be used: ${problem}`;
+    this.#warn(`the earlier TLS certificates stay in use, because the new ones cannot be used: ${problem}`);
+  }
+
+  #warn(message: string): void {
     if (this.#options.warn === undefined) process.emitWarning(message);
     else this.#options.warn(message);
   }
@@ -130,6 +144,11 @@ const REPLACED_BY: Readonly<Record<FileName, readonly FileName[]>> = {
 };
 
 const PEM_ONLY: readonly string[] = ["ca", "cert", "key"];
+
+/** Programs pass an empty text for an unset variable, so it cannot be an error. It may also come from an empty file. */
+function trustsSystemUnasked({ ca, trustStore, server }: TlsConnectionOptions): boolean {
+  return ca === "" && trustStore === undefined && server !== "unverified";
+}
 
 /** A source that has lost a field would make the client trust the system's CAs, or revoked certificates. */
 function checkRestrictions(contents: TlsConnectionOptions, good: TlsConnectionOptions): void {

@@ -123,7 +123,7 @@ async function identities(
     }
     const valid = pairs.filter(({ own }) => isValid(own, nowMs));
     const identityFor = (role: Role): Identity => {
-      const fitting = valid.length > 1 ? valid.find(({ key, own }) => fits(key, own, role)) : undefined;
+      const fitting = valid.length > 1 ? valid.find(({ own }) => fitsRole(own, role)) : undefined;
       const { key, own } = fitting ?? valid[0] ?? pairs[0]!;
       return { key: pemOf(key), cert: chainOf(own, certificates, nowMs).join("") };
     };
@@ -132,9 +132,10 @@ async function identities(
   });
 }
 
-function fits(key: KeyObject, own: X509Certificate, role: Role): boolean {
+/** Whether peers accept the usages and the type of key of this certificate. */
+export function fitsRole(own: X509Certificate, role: Role): boolean {
   try {
-    return usageCode([own], role) === undefined && typeProblem(key) === undefined;
+    return usageCode([own], role) === undefined && typeProblem(own.publicKey) === undefined;
   } catch {
     // One certificate with a malformed extension must not spoil the store.
     return false;
