@@ -20,6 +20,7 @@ const PROGRAMS = {
   "memory-watch.js": "src/cli/process/memory-watch.ts",
   "menagerie.js": "src/cli/main.ts",
   "plain-text.js": "src/cli/plain-text.ts",
+  "tls-files.js": "src/cli/tls-files.ts",
   "zk-cli.cjs": "src/cli/shell/zk-cli.ts",
   "zk-server.js": "src/cli/zk-server.ts",
 };

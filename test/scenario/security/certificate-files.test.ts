@@ -1,5 +1,6 @@
 // One file gives one result: in a server, in a flag of the commands, and in an option of the client.
 import { X509Certificate } from "node:crypto";
+import { join } from "node:path";
 import { expect, test } from "vitest";
 import { connect } from "../../../src/client/index.ts";
 import { extension } from "../../../src/tools/certs/new-certificate.ts";
@@ -8,7 +9,9 @@ import * as der from "../../../src/transport/tls/stores/asn1-write.ts";
 import { writeJks } from "../../../src/transport/tls/stores/jks.ts";
 import { writePkcs12 } from "../../../src/transport/tls/stores/pkcs12-write.ts";
 import { readStores } from "../../../src/transport/tls/stores/read-store.ts";
+import { directoryWith } from "../../support/cli/directories.ts";
 import { runMenagerie } from "../../support/cli/run-menagerie.ts";
+import { REPOSITORY } from "../../support/repository/root.ts";
 import {
   type Built,
   build,
@@ -18,6 +21,7 @@ import {
 } from "../../support/security/certificate-builder.ts";
 import { firstFailure, secureServer } from "../../support/security/secure-server.ts";
 import { handshake, side } from "../../support/security/tls-sides.ts";
+import { localSeat, succeeds } from "../../support/tour.ts";
 
 const root = buildCa("root");
 const issuer = buildCa("issuer", { issuer: root });
@@ -28,6 +32,7 @@ const appEntry = {
   key: app.key.export({ type: "pkcs8", format: "der" }),
   chain: [app.certificate.raw, issuer.certificate.raw],
 };
+const CHART_PROBE = join(REPOSITORY, "deploy/helm/menagerie/scripts/srvr.mjs");
 const DAMAGED = root.pem.replace(/\n.{20}/, "\n");
 
 /** The same certificate with a key algorithm that no runtime knows. */
@@ -81,8 +86,8 @@ test.each<[string, Files]>([
   ["a CA that is commented out", { ca: `${otherRoot.pem.trim().replace(/^/gm, "# ")}\n${root.pem}` }],
   ["a CA that is quoted in a note", { ca: `${otherRoot.pem.trim().replace(/^/gm, "> ")}\n${root.pem}` }],
   ["a damaged CA after the first, which OpenSSL accepts", { ca: root.pem + DAMAGED }],
-])("%s works on the client port, the AdminServer and in the client", async (_, files) => {
-  const { write, run, secure } = await started();
+])("%s works on the client port, the AdminServer, in the client and in the chart", async (_, files) => {
+  const { write, run, secure, server } = await started();
   const caFile = write("ca", files.ca ?? root.pem);
   const certFile = write("cert", files.cert ?? app.store);
   const keyFile = files.key === undefined ? certFile : write("key", files.key);
@@ -91,6 +96,15 @@ test.each<[string, Files]>([
   expect((await run(`leader transfer ${flags}`)).err).toContain("The transfer did not succeed");
   await using zk = await connect(secure, { tls: { caFile, certFile, keyFile } });
   expect(await zk.whoAmI()).toContainEqual({ scheme: "x509", user: "CN=app" });
+  const { ca = root.pem, cert = app.store, key = cert } = files;
+  await using inline = await connect(secure, { tls: { ca: [ca], cert, key } });
+  expect(await inline.whoAmI()).toContainEqual({ scheme: "x509", user: "CN=app" });
+  const pod = localSeat(
+    directoryWith(),
+    `export MENAGERIE_CA=${caFile} MENAGERIE_CERT=${certFile} MENAGERIE_KEY=${keyFile}`,
+  );
+  const probe = `import("${CHART_PROBE}").then(({ srvr }) => srvr("127.0.0.1", ${server.secureClientPort})).then(console.log)`;
+  expect(await succeeds(pod, `node --no-deprecation -e '${probe}'`)).toContain("Mode: standalone");
 });
 
 test.each<[keyof Files, string, string | Buffer]>([
@@ -183,4 +197,49 @@ test("the first key that works is kept, and a renewed issuer replaces the expire
     app.pem + issuer.pem + root.pem,
   );
   expect(await chainIn(leaf + old.pem)).toBe(app.pem + old.pem);
+});
+
+const expired = build("expired", { issuer: root, days: EXPIRED });
+const entryOf = ({ key, certificate }: Built, ...issuers: Built[]) => ({
+  alias: certificate.subject,
+  key: key.export({ type: "pkcs8", format: "der" }),
+  chain: [certificate.raw, ...issuers.map((each) => each.certificate.raw)],
+});
+
+test.each([
+  ["is only for servers", accepting, "CN=dialling"],
+  ["has expired", expired, "CN=dialling"],
+  ["works", build("first", { issuer: root }), "CN=first"],
+])("if the first key %s, pfx and inline PEM take one that works", async (_, first, user) => {
+  const { write, secure } = await started();
+  const passphrase = "s3crét";
+  const pfx = writePkcs12([entryOf(first, root), entryOf(dialling)], passphrase, 1);
+  const both = first.store + dialling.store;
+  // Without `ca`, the server is trusted only because of the root in the store.
+  for (const tls of [{ pfx }, { pfxFile: write("pfx", pfx) }, { ca: root.pem, cert: both, key: both }]) {
+    await using zk = await connect(secure, { tls: { ...tls, passphrase } });
+    expect(await zk.whoAmI()).toContainEqual({ scheme: "x509", user });
+  }
+});
+
+test("an expired issuer before its renewal does no harm in pfx or in inline PEM", async () => {
+  const { secure } = await started();
+  const old = buildCa("issuer", { issuer: root, keyOf: issuer, days: EXPIRED });
+  const pfx = writePkcs12([entryOf(app, old, issuer)], "", 1);
+  for (const tls of [{ pfx }, { cert: app.pem + old.pem + issuer.pem, key: keyOf(app) }]) {
+    await using zk = await connect(secure, { tls: { ...tls, ca: root.pem } });
+    expect(zk.state).toBe("connected");
+  }
+});
+
+test("inline contents that a server would reject are left to OpenSSL, and an empty CA is not silent", async () => {
+  const warnings: string[] = [];
+  const warn = (text: string) => void warnings.push(text);
+  for (const ca of [["no PEM", root.pem], Buffer.alloc(0), []])
+    expect((await clientTlsOf({ ca, warn })).options.ca).toEqual(ca);
+  expect(warnings).toEqual([]);
+  const empty = { ca: "", warn };
+  await clientTlsOf(empty);
+  await clientTlsOf(empty);
+  expect(warnings).toEqual([expect.stringContaining("the system's CAs are trusted")]);
 });

@@ -1,9 +1,28 @@
-import { readFileSync } from "node:fs";
+import { existsSync, readFileSync, realpathSync } from "node:fs";
+import { createRequire } from "node:module";
 import net from "node:net";
+import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import tls from "node:tls";
 
-const { MENAGERIE_CA, MENAGERIE_CERT, MENAGERIE_KEY } = process.env;
+const { MENAGERIE_CA: caFile, MENAGERIE_CERT: certFile, MENAGERIE_KEY: keyFile, PATH = "" } = process.env;
+
+/** The image's reader accepts every file that its server does. Images up to 0.8.0 have none. */
+function readerOfImage() {
+  const command = PATH.split(":")
+    .map((directory) => join(directory, "menagerie"))
+    .find((file) => existsSync(file));
+  const file = command && join(realpathSync(command), "../tls-files.js");
+  return file && existsSync(file) ? createRequire(import.meta.url)(file) : undefined;
+}
+
+/** Reads the files for each connection, because the Secret may have been renewed. */
+async function tlsOptions() {
+  const [ca, cert, key] = [caFile, certFile, keyFile].map((file) => file && readFileSync(file));
+  const read = await readerOfImage()?.withNamedFiles({ ca, cert, key, caFile, certFile, keyFile });
+  // With an offline root, ca.crt holds only the issuing CA.
+  return { ca, cert, key, ...read, allowPartialTrustChain: true };
+}
 
 /**
  * Resolves with a server's response to `srvr`, which needs no login.
@@ -14,10 +33,9 @@ const { MENAGERIE_CA, MENAGERIE_CERT, MENAGERIE_KEY } = process.env;
  * @returns {Promise<string>}
  */
 export async function srvr(name, port, host = name) {
-  const [ca, cert, key] = [MENAGERIE_CA, MENAGERIE_CERT, MENAGERIE_KEY].map((f) => f && readFileSync(f));
-  // With an offline root, ca.crt holds only the issuing CA.
-  const trust = { ca, allowPartialTrustChain: true };
-  const socket = (ca ? tls : net).connect({ host, port, servername: name, ...trust, cert, key });
+  const socket = caFile
+    ? tls.connect({ host, port, servername: name, ...(await tlsOptions()) })
+    : net.connect({ host, port });
   socket.setTimeout(5000, () => socket.destroy(new Error("timed out")));
   socket.write("srvr");
   return await text(socket);
