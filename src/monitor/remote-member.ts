@@ -70,20 +70,11 @@ export async function currentIdentity(
 
 /** Those TLS options of a client that a call of an AdminServer can use. */
 export async function pemIdentity(
-  given: ConnectOptions["tls"] | TlsConnectionOptions,
+  tls: ConnectOptions["tls"] | TlsConnectionOptions,
 ): Promise<Omit<AdminIdentity, "authorization">> {
-  const tls = given && (await withOpenedFiles(given as TlsConnectionOptions));
-  const pem = (value: unknown) => (typeof value === "string" ? value : undefined);
-  const identity = { ca: pem(tls?.ca), cert: pem(tls?.cert), key: pem(tls?.key) };
-  if (identity.ca === undefined) return identity;
-  const { certificatesIn, lacksRoot } = await import("../transport/dialling/runtime-anchors.ts");
-  return lacksRoot(certificatesIn(identity.ca)) ? { ...identity, allowPartialTrustChain: true } : identity;
-}
-
-/** If the files cannot be used, nothing is trusted, so that the call fails. */
-async function withOpenedFiles(tls: TlsConnectionOptions): Promise<TlsConnectionOptions> {
-  const { withNamedFiles } = await import("../transport/dialling/named-files.ts");
-  return withNamedFiles(tls).catch(() => ({ ca: "\n" }));
+  if (tls === undefined) return {};
+  const { httpsIdentityOf } = await import("../transport/dialling/https-identity.ts");
+  return httpsIdentityOf(tls as TlsConnectionOptions);
 }
 
 /** Runs `use` in a session of its own. `deadlineMs` limits connecting, and each request. */

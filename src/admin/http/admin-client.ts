@@ -13,7 +13,7 @@ const CONNECT_TIMEOUT_MS = 10_000;
 const RESPONSE_BYTES_MAX = 64 * 1024 * 1024;
 
 /** How a program identifies itself to an AdminServer. The certificates and the key are PEM. */
-export interface AdminIdentity {
+export interface AdminIdentity extends Pick<RequestOptions, "checkServerIdentity"> {
   readonly authorization: string;
   /** Replaces `authorization` over HTTPS and on loopback. SASL never shows its password to the network, so nor do we. */
   readonly saslAuthorization?: string | undefined;
@@ -22,6 +22,10 @@ export interface AdminIdentity {
   readonly allowPartialTrustChain?: boolean;
   readonly cert?: string | undefined;
   readonly key?: string | undefined;
+  /** Replaces the certificates and the key, if the client has a trust store. */
+  readonly secureContext?: object | undefined;
+  /** Why the client's stores are left out, which may explain a failure over HTTPS. */
+  readonly storeProblem?: string;
 }
 
 /** A response whose body is still unread. */
@@ -67,7 +71,8 @@ export async function fetchCommand(
     response?.destroy();
     const { message, code } = error as NodeJS.ErrnoException;
     const reason = signal.aborted ? `no answer within ${timeoutMs} ms` : message || code;
-    throw new Error(`The AdminServer at ${url.origin} did not respond: ${reason}`, { cause: error });
+    const hint = url.protocol === "https:" && identity.storeProblem ? `; ${identity.storeProblem}` : "";
+    throw new Error(`The AdminServer at ${url.origin} did not respond: ${reason}${hint}`, { cause: error });
   } finally {
     tcp?.destroy();
   }

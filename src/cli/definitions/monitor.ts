@@ -139,8 +139,7 @@ const dashboard = defineCommand<DashboardFlags>({
   group: "monitor",
   summary: "serve the web dashboard for Menagerie or Apache ZooKeeper, until Ctrl-C",
   details:
-    "The TLS flags apply to the client ports, and a SASL login in --client-configuration is ignored. " +
-    "The command presents no certificate to AdminServers, and trusts additional CAs through `NODE_EXTRA_CA_CERTS`. " +
+    "The TLS flags apply to the client ports and the AdminServers, and a SASL login in --client-configuration is ignored. " +
     "For HTTPS, use a reverse proxy, which may serve the dashboard under any path that ends with a slash.",
   args: [SERVERS_ARGUMENT],
   flags: [

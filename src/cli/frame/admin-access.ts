@@ -28,15 +28,18 @@ export async function adminAccessOf(flags: AdminFlags, variables: Variables): Pr
   await requireUsableTls(client);
   const pem = await pemIdentity(client.tls);
   const auth = credentialsOf(flags, variables).at(-1);
-  const withoutPassword = pem.cert === undefined ? "ip" : "x509";
-  const authorization =
-    auth === undefined ? withoutPassword : `Basic ${Buffer.from(auth).toString("base64")}`;
-  const identity = { authorization, ...pem };
   const urls = await urlsOf(flags, variables, client);
-  const sasl = auth === undefined ? saslIdentity(client.sasl) : {};
-  // An address or a certificate may have rights that the SASL user lacks.
-  const needsSasl = sasl.saslAuthorization !== undefined && !(await isAdministrator(urls, identity));
-  return { urls, identity: needsSasl ? { ...identity, ...sasl } : identity };
+  if (auth !== undefined)
+    return { urls, identity: { ...pem, authorization: `Basic ${Buffer.from(auth).toString("base64")}` } };
+  // An address may have rights that a key store's certificate lacks, and either may have rights that the SASL user lacks.
+  const schemes =
+    client.tls?.cert !== undefined ? ["x509"] : pem.cert === undefined ? ["ip"] : ["ip", "x509"];
+  const identities: AdminIdentity[] = schemes.map((authorization) => ({ ...pem, authorization }));
+  const sasl = saslIdentity(client.sasl);
+  if (sasl.saslAuthorization !== undefined) identities.push({ ...identities[0]!, ...sasl });
+  for (const identity of identities.slice(0, -1))
+    if (await isAdministrator(urls, identity)) return { urls, identity };
+  return { urls, identity: identities.at(-1)! };
 }
 
 /** Asks for a part of a backup that does not exist. A server checks the caller first, and then does nothing. */

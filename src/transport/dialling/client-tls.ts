@@ -1,5 +1,5 @@
 import type { X509Certificate } from "node:crypto";
-import { createSecureContext, type SecureContext } from "node:tls";
+import { createSecureContext, type SecureContext, type SecureContextOptions } from "node:tls";
 import type { Trust } from "../tls/chain-validation.ts";
 import { clientKeyProblem } from "../tls/key-fit.ts";
 import { negotiationOf } from "../tls/negotiation.ts";
@@ -13,6 +13,8 @@ import { certificatesIn, lacksRoot, runtimeAnchors } from "./runtime-anchors.ts"
 /** A client's TLS options with the stores opened. */
 export interface ClientTls {
   readonly options: TlsConnectionOptions;
+  /** The keys and certificates of `options`, including those of its stores. */
+  readonly stores: Pick<SecureContextOptions, "ca" | "cert" | "key">;
   readonly context: SecureContext;
   /** Set with a `trustStore`, and with a `ca` that lacks a root. Otherwise the runtime alone decides. */
   readonly trust: Trust | undefined;
@@ -61,6 +63,7 @@ export async function openClientTls(options: TlsConnectionOptions): Promise<Clie
     : undefined;
   return {
     options,
+    stores: contents,
     context,
     trust,
     anchors: HAS_OPENSSL || options.server === "unverified" ? [] : await runtimeAnchors(contents),
