@@ -100,7 +100,8 @@ export async function takeTour(seat: Seat): Promise<string[]> {
   await expectValue("three");
 
   const transfer = await typed(seat, next("leader transfer"));
-  expect(transfer.output).toMatch(seat.isStandalone ? /standalone/ : /^Done/);
+  // The tour of that ensemble has the transfer.
+  expect(transfer.output).toMatch(seat.isStandalone ? /standalone.*`menagerie ensemble 3`/ : /^Done/);
   expect(lines).toEqual([]);
   return advised;
 }

@@ -10,6 +10,7 @@ import { parsePointInTime } from "../point-in-time.ts";
 import type { Archive } from "../replay/archive.ts";
 import { resolveClockJumps } from "../replay/clock-crossings.ts";
 import { rejectFuture, rejectUnused, zxidAtTime } from "../replay/reach.ts";
+import { heldFor } from "../replay/replay.ts";
 import { ChangeList } from "./changes.ts";
 import { checkQuery } from "./check-query.ts";
 import { HistoricalAccess } from "./historical-access.ts";
@@ -48,8 +49,8 @@ export async function* runQuery(provided: HistoryQuery, options: QueryOptions): 
   if (viewer?.rulesAllow(path) === false) throw new HistoryError("NOAUTH", deniedByRule(path));
   const archive = await reader.open(Math.floor(bytesMax / COPIES[queryType]));
   const notes: string[] = [];
-  let { from, to } = await rangeOf(query, archive, nowMs, notes);
   const scope: Scope = { path, depth: depth < 0 ? Infinity : depth };
+  let { from, to } = await rangeOf(query, scope, archive, nowMs, notes);
   let focus: TxnFocus | undefined;
   const planNotes: string[] = [];
   if (query.zxid !== undefined) {
@@ -100,6 +101,7 @@ const CONFIG_NOTE = "A server also rewrites this znode from its configuration fi
 
 async function rangeOf(
   query: HistoryQuery,
+  scope: Scope,
   archive: Archive,
   nowMs: number,
   notes: string[],
@@ -112,7 +114,7 @@ async function rangeOf(
         throw new InvalidQueryError(`"${zxid}" is not a zxid. To undo what came after a time, use "from"`);
       // A list reports its own gaps, so it may begin at a time for which there is no data.
       const isList = queryType === "changes";
-      const first = await zxidAtTime(archive, point.timeMs, isList && side === "start");
+      const first = await zxidAtTime(archive, point.timeMs, isList && side === "start", heldFor(scope, true));
       // A list changes nothing and shows every time, so it can cover all readings of an ambiguous one.
       const widest = isList ? (side === "start" ? "first" : "last") : undefined;
       const resolved = await resolveClockJumps(archive, { timeMs: point.timeMs, nowMs, first }, widest);

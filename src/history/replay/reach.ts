@@ -84,16 +84,22 @@ export async function rejectUnused(archive: Archive, zxid: Zxid): Promise<void> 
 /** The error for a log that does not continue after `zxid`. */
 export function gapAfter(zxid: Zxid): HistoryUnavailableError {
   return new HistoryUnavailableError(
-    `The txns after ${zxidText(zxid)} are missing from the log. They were purged or damaged, or the server received a snapshot in their place`,
+    `The txns after ${zxidText(zxid)} are missing from the log. They were purged or damaged, or the server received a snapshot in their place. In an ensemble, try another member`,
   );
 }
 
 /**
  * The last zxid before the first txn that is stamped later than `timeMs`.
  *
+ * @param held the znodes for which the error names the earliest usable zxid
  * @throws HistoryUnavailableError if the time falls into a gap. With `acceptsGap`, the result is the zxid before that gap.
  */
-export async function zxidAtTime(archive: Archive, timeMs: number, acceptsGap = false): Promise<Zxid> {
+export async function zxidAtTime(
+  archive: Archive,
+  timeMs: number,
+  acceptsGap = false,
+  held: Held = { path: "/", depth: 0 },
+): Promise<Zxid> {
   let previous: Zxid | undefined;
   for await (const segment of archive.segmentsFrom(ZXID_ZERO)) {
     if (segment.firstTimeMs > timeMs) {
@@ -102,8 +108,13 @@ export async function zxidAtTime(archive: Archive, timeMs: number, acceptsGap = 
         return upToPresent(archive, zxid);
       if (previous !== undefined) throw gapAfter(previous);
       const start = `${new Date(segment.firstTimeMs).toISOString()} (${zxidText(segment.first)})`;
+      const earliest = await unbrokenFrom(archive, held);
+      const advice =
+        earliest === undefined
+          ? "In an ensemble, try another member"
+          : `Give ${zxidText(earliest)} instead of that time, or in an ensemble try another member`;
       throw new HistoryUnavailableError(
-        `The state at ${new Date(timeMs).toISOString()} is not known. The log begins at ${start}`,
+        `The state at ${new Date(timeMs).toISOString()} is not known. The log begins at ${start}. ${advice}`,
       );
     }
     for await (const records of segment.timeMsMax > timeMs ? archive.index.read(segment) : []) {
@@ -117,6 +128,14 @@ export async function zxidAtTime(archive: Archive, timeMs: number, acceptsGap = 
   throw new HistoryUnavailableError(
     `No log records when ${zxidText(archive.present)} happened. Give that zxid instead of a time`,
   );
+}
+
+/** The earliest known state from which the log leads to the present. */
+async function unbrokenFrom(archive: Archive, held: Held): Promise<Zxid | undefined> {
+  let replay = await replayAfter(archive, held, -1, archive.present);
+  while (replay !== undefined && replay.end < archive.present)
+    replay = await replayAfter(archive, held, replay.end, archive.present);
+  return replay?.exactFrom;
 }
 
 function upToPresent({ present }: Archive, zxid: number): Zxid {

@@ -300,7 +300,7 @@ export class ServerView implements AdminView {
   }
 
   async transferLeadership(successor: number | undefined): Promise<TransferResult> {
-    const message = "a standalone server has no leader";
+    const message = "a standalone server has no leader. To try a transfer, start `menagerie ensemble 3`";
     return this.#context.transfers?.request(successor) ?? { outcome: "rejected", leader: undefined, message };
   }
 

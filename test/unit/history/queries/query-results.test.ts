@@ -304,6 +304,17 @@ describe("a time", () => {
     await expect(zxidAtTime(archive, timeMs)).rejects.toThrow(message);
     expect(await zxidAtTime(archive, timeMs, true)).toBe(before);
   });
+
+  test("before the log of a member that has joined gets a zxid from which an undo works", async () => {
+    const reader = new HistoryFixture()
+      .snapshot([])
+      .snapshot([logged(9, A)])
+      .log([logged(10, deleteBody("/a"), session(1), 10)])
+      .reader();
+    const undo = (from: string) => linesOf(reader, { queryType: "undo", path: "/a", from });
+    await expect(undo("1970-01-01T00:00:00Z")).rejects.toThrow("Give 0x9 instead of that time");
+    expect(await undo("0x9")).toContainEqual(expect.objectContaining({ op: "create", path: "/a" }));
+  });
 });
 
 const SEQUENTIAL = "/a/n0000000000";
