@@ -225,6 +225,13 @@ test("every pod takes labels, annotations and the global values", () => {
   expect(podsOf({ ...marks, controller: marks, hooks: marks, global, image })).toMatchObject([pod, pod, pod]);
 });
 
+test("kubectl exec takes the server's container without a notice, unless the values name another", () => {
+  const key = "kubectl.kubernetes.io/default-container";
+  const containerOf = (values: object) => serversOf(values).template.metadata.annotations[key];
+  expect(containerOf({})).toBe(serversOf({}).template.spec.containers[0].name);
+  expect(containerOf({ podAnnotations: { [key]: "sidecar" } })).toBe("sidecar");
+});
+
 test.each([
   [{}, undefined],
   [{ persistence: { storageClass: "-" } }, ""],

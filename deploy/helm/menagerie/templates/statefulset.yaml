@@ -17,7 +17,8 @@ spec:
       labels: {{- merge (include "menagerie.serverLabels" . | fromYaml) (.Values.podLabels | default dict) | toYaml | nindent 8 }}
       annotations:
         checksum/config: {{ list (include "menagerie.zooCfg" .) (.Files.Glob "scripts/*").AsConfig .Values.auth.users | toJson | sha256sum | quote }}
-        {{- with .Values.podAnnotations }}{{ toYaml . | nindent 8 }}{{ end }}
+        {{- /* Without it, `kubectl exec` prints a notice if the pod also has the container `restore` or a sidecar. */}}
+        {{- merge (deepCopy (.Values.podAnnotations | default dict)) (dict "kubectl.kubernetes.io/default-container" "menagerie") | toYaml | nindent 8 }}
     spec:
       {{- include "menagerie.pod" . | nindent 6 }}
       automountServiceAccountToken: false
