@@ -1,3 +1,4 @@
+import { lookup } from "node:dns/promises";
 import { mkdtempSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect } from "vitest";
@@ -164,6 +165,12 @@ export class KubeCluster {
     await expect
       .poll(() => this.members(release), { timeout: DEADLINE_MS, interval: 3000 })
       .toMatchObject(expected);
+    // That does not prove the first pod's name, which its own hosts file has. The tests connect to each pod by name.
+    for (let ordinal = 0; ordinal < count; ordinal++)
+      await eventually(`the DNS has the address of ${release}-${ordinal}`, async () => {
+        const found = await lookup(hostOf(release, ordinal)).catch(() => undefined);
+        return found?.address === this.pod(`${release}-${ordinal}`).address;
+      });
   }
 }
 
