@@ -74,22 +74,27 @@ export const dubboService: Recogniser = async (source, place) => {
 /**
  * A provider of Dubbo 3 may register only at `/services/APPLICATION`, while its consumers create an empty `providers`.
  * `/dubbo/mapping/INTERFACE` then names the applications, separated by commas. A registry group replaces both
- * `/services` and `/dubbo` by `/GROUP`.
+ * `/services` and `/dubbo` by `/GROUP`, but Dubbo 3.0 replaces only `/dubbo`.
  */
 async function readMappedApplications(source: Source, path: string): Promise<Znode[]> {
   const root = parentOf(path);
   if (root === undefined) return [];
   // Only the interface's own znode has an encoded name, which differs for the `$` of a nested interface.
-  const mappingPath = childOf(childOf(root, "mapping"), querystring.unescape(nameOf(path)));
-  if (validatePath(mappingPath) !== undefined) return [];
-  const mapping = await source.dataOf(await source.znode(mappingPath));
+  const mappingIn = (group: string): string =>
+    childOf(childOf(group, "mapping"), querystring.unescape(nameOf(path)));
+  if (validatePath(mappingIn(root)) !== undefined) return [];
+  const mapping = await source.dataOf(await source.znode(mappingIn(root)));
   const names = new Set(
     textOf(mapping ?? null)
       .split(",", MAPPED_MAX)
       .map((name) => name.trim()),
   );
-  const bases = nameOf(root) === "dubbo" ? [childOf(parentOf(root)!, "services"), root] : [root];
   names.delete("");
+  if (names.size === 0) return [];
+  const beside = (name: string): string => childOf(parentOf(root) ?? "/", name);
+  // If the default group has this interface too, the instances in `/services` are its own.
+  const isTaken = root !== beside("dubbo") && (await source.znode(mappingIn(beside("dubbo")))) !== undefined;
+  const bases = isTaken ? [root] : [...new Set([beside("services"), root])];
   const paths = bases
     .flatMap((base) => [...names].map((name) => childOf(base, name)))
     .filter((each) => validatePath(each) === undefined);

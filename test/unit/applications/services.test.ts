@@ -113,7 +113,8 @@ test.each([
 test.each([
   ["prod", "prod", 1],
   ["dubbo", "dubbo", 1],
-  ["prod", "services", 0],
+  // Dubbo 3.0 ignores the group when it registers an application.
+  ["prod", "services", 1],
 ])(
   "a Dubbo interface in the group %s with an application in /%s has %i instances",
   async (group, base, instances) => {
@@ -126,3 +127,14 @@ test.each([
     expect((await detail(`${root}/${group}/a.B`)).application).toMatchObject({ instances });
   },
 );
+
+test("an application of the default group does not count for a Dubbo interface in another group", async () => {
+  const root = await store({
+    "prod/a.B/providers": "",
+    "prod/a.B/consumers": "",
+    "prod/mapping/a.B": "web",
+    "dubbo/mapping/a.B": "web",
+    "services/web/1": INSTANCE,
+  });
+  expect((await detail(`${root}/prod/a.B`)).application).toMatchObject({ instances: 0 });
+});
