@@ -49,6 +49,8 @@ interface PartialDeletion {
   readonly deletion: SubtreeDeletion;
   /** Its parts, and the earlier deletions that are still in effect and are not finished jobs. */
   readonly candidates: readonly Candidate[];
+  /** The offer to revert its whole period, if several sessions took part. A script may use one for each znode. */
+  readonly periodChoices: readonly string[];
   /** Whether some of what it would restore may be finished jobs. */
   readonly hasJobs: boolean;
   /** The session that created each znode, if that was found. */
@@ -74,7 +76,7 @@ export async function subtreeDeletion(
     const partial = allowsPartial ? await partialDeletion(sendQuery, root) : undefined;
     if (partial === undefined) throw await rejection(end.message);
     if (partial.hasJobs && partial.candidates.length > 1)
-      throw ambiguity(root, sessionChoices(root, partial.candidates));
+      throw ambiguity(root, [...sessionChoices(root, partial.candidates), ...partial.periodChoices]);
     return partial.deletion;
   }
   const last = changeOf(end);
@@ -247,9 +249,11 @@ async function partialDeletion(
   const earlier = candidatesOf(root, missingBefore(changes, start)).filter(
     ({ mayBeFinishedJobs, deletions }) => !mayBeFinishedJobs && !consumers.has(deletions[0]!.session),
   );
+  const whole = `all changes in ${root} from then until ${timeOf(end)}. A finished job would run again`;
   return {
     deletion,
     candidates: [...earlier, ...parts],
+    periodChoices: parts.length > 1 ? [periodChoice(root, start, end, whole)] : [],
     hasJobs: parts.some(({ mayBeFinishedJobs }) => mayBeFinishedJobs),
     creators: new Map(
       changes.filter(({ kind }) => kind === "create").map(({ path, session }) => [path, session]),

@@ -219,6 +219,13 @@ test("a znode that existed only within a txn is no deletion to undo", async () =
   );
 });
 
+test("if each job was deleted by a session of its own, the last choice restores them all", async () => {
+  const deletions = [1, 2, 3].map((number): Change => ["delete", job(number), { session: `0xa${number}` }]);
+  await expect(choose(CREATION, JOBS, deletions)).rejects.toThrow(
+    /\n.*all changes in \/t .* would run again\. .*`menagerie undo --from 0x22 --to 0x25 \/t`$/,
+  );
+});
+
 test("jobs are restored if they are the only deletion, or were deleted together in one txn", async () => {
   expect((await choose(CREATION, JOBS, [FINISHED])).paths).toEqual(new Set([job(1)]));
   const together = [1, 2].map((number): Change => ["delete", job(number), { zxid: "37" }]);
