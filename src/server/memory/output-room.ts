@@ -25,6 +25,8 @@ export interface OutputReading {
   readonly socketBytes: number;
   readonly backlogBytes: number;
   readonly backlogBytesMax: number;
+  /** The backlogs, with a shared reply counted for each of its connections. */
+  readonly unsharedBytes: number;
 }
 
 interface Waiter {
@@ -131,8 +133,11 @@ export class OutputRoom implements OutputBudget {
    * levels at which the oldest backlogs are closed.
    */
   #measure(isStalled = false): void {
-    const { limitBytes, processBytes, socketBytes, backlogBytes, backlogBytesMax } = this.#read();
-    const heldBytes = socketBytes + backlogBytes;
+    const { limitBytes, processBytes, socketBytes, backlogBytes, backlogBytesMax, unsharedBytes } =
+      this.#read();
+    // Where socket buffers count, they go on growing without any new read, until they have all that waits for them.
+    const comingBytes = socketBytes > 0 ? unsharedBytes : 0;
+    const heldBytes = socketBytes + Math.max(backlogBytes, comingBytes);
     const stuck = (this.#stuck = {
       bytes: isStalled ? heldBytes : Math.min(this.#stuck.bytes, heldBytes),
       backlogBytes: isStalled ? backlogBytes : Math.min(this.#stuck.backlogBytes, backlogBytes),
@@ -140,7 +145,7 @@ export class OutputRoom implements OutputBudget {
     const below = (share: number): number => limitBytes * share - processBytes - socketBytes;
     const windowBytes = limitBytes * MEMORY_WINDOW_SHARE - heldBytes;
     const inMemory = Math.max(
-      below(MEMORY_SHARE),
+      below(MEMORY_SHARE) - comingBytes,
       windowBytes,
       Math.min(windowBytes + stuck.bytes, below(CRITICAL_LEVEL.share)),
     );

@@ -148,13 +148,18 @@ export class ProcessBudget implements MemoryBudget {
 
   #readOutput(): OutputReading {
     const { bytes: processBytes, socketBytes = 0 } = this.#meter.measure();
-    const { bytes = 0, bytesMax = Number.POSITIVE_INFINITY } = this.#backlogs?.budget ?? {};
+    const {
+      bytes = 0,
+      bytesMax = Number.POSITIVE_INFINITY,
+      unsharedBytes = 0,
+    } = this.#backlogs?.budget ?? {};
     return {
       limitBytes: this.#bytes,
       processBytes,
       socketBytes,
       backlogBytes: bytes,
       backlogBytesMax: bytesMax,
+      unsharedBytes,
     };
   }
 

@@ -56,6 +56,11 @@ export class BacklogBudget {
     return this.#bytes - this.copies.savedBytes - this.replies.savedBytes - this.sharedBytes;
   }
 
+  /** The same without sharing. The kernel makes a copy for each connection. @unpublished */
+  get unsharedBytes(): number {
+    return this.#bytes;
+  }
+
   /** Whether half of the budget is used. Output that can wait then has to, so that no connection is closed for it. */
   get isShort(): boolean {
     return this.bytes > this.bytesMax / 2;

@@ -35,6 +35,7 @@ export class FlowServer implements Machine {
     socketBytes: 0,
     backlogBytes: 0,
     backlogBytesMax: 2 ** 30,
+    unsharedBytes: 0,
   };
   readonly output: OutputRoom;
   readonly #clock: Clock;

@@ -5,8 +5,8 @@ import { OutputRoom, STALL_MS } from "../../../../src/server/memory/output-room.
 const MIB = 2 ** 20;
 
 /** A server in 320 MiB. Its sizes are in MiB. */
-function server(process: number, socket = 0, backlog = 0) {
-  const state = { process, socket, backlog };
+function server(process: number, socket = 0, backlog = 0, unshared = backlog) {
+  const state = { process, socket, backlog, unshared };
   const clock = new VirtualClock();
   const room = new OutputRoom(
     () => ({
@@ -15,6 +15,7 @@ function server(process: number, socket = 0, backlog = 0) {
       socketBytes: state.socket * MIB,
       backlogBytes: state.backlog * MIB,
       backlogBytesMax: 80 * MIB,
+      unsharedBytes: state.unshared * MIB,
     }),
     clock,
   );
@@ -40,6 +41,22 @@ test.each([
   ["nothing more at that half", 60, 0, 40, 0],
 ])("output may take %s", (_, process, socket, backlog, mib) => {
   expect(server(process, socket, backlog).room.roomBytes / MIB).toBe(mib);
+});
+
+test.each([
+  ["counts for each connection, because the socket buffers will take it", 100, 20, 130, 5],
+  ["fills the window in the same way", 300, 1, 8, 1],
+  ["counts once where socket buffers do not", 100, 0, 3000, 39],
+])("a shared reply %s", (_, process, socket, unshared, mib) => {
+  expect(server(process, socket, 1, unshared).room.roomBytes / MIB).toBe(mib);
+});
+
+test("a shared reply that nobody takes delays a healthy client only once", async () => {
+  const { clock, served, read } = server(100, 40, 1, 500);
+  read(1);
+  expect(served).toEqual([]);
+  await clock.advance(STALL_MS + 10);
+  expect(served).toEqual([1]);
 });
 
 test("nothing waits while the clients take their replies in time", () => {
