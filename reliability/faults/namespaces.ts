@@ -124,6 +124,11 @@ export class Namespaces {
     run([...this.launcher(from), "tc", ...`qdisc replace dev ${link} root ${bucket}`.split(" ")]);
   }
 
+  /** Gives a server's new sockets send buffers of this size. Otherwise their size depends on the earlier traffic. */
+  setSendBuffers(sid: number, bytes: number): void {
+    run([...this.launcher(sid), "tee", "/proc/sys/net/ipv4/tcp_wmem"], `4096 ${bytes} ${bytes}`);
+  }
+
   /** Delivers the packets of a server again, at full speed. */
   heal(sid: number): void {
     for (const [link, from] of this.#slowLinks) {

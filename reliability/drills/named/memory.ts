@@ -2,9 +2,14 @@
 import type { Client } from "../../../src/client/index.ts";
 import { Lock } from "../../../src/recipes/index.ts";
 import type { Drill } from "../drill.ts";
+import { StuckReaders } from "../load/stuck-readers.ts";
+import { Container } from "../site/container.ts";
 
 const MIB = 1024 * 1024;
 const DATA = Buffer.alloc(50_000);
+const STUCK_READERS = 200;
+/** The wait that docs/compatibility.md admits while clients that do not read fill the memory. */
+const STUCK_WAIT_MS = 10_000;
 
 const lock = (client: Client, path: string) => new Lock(client, path).run(async () => {});
 
@@ -75,6 +80,40 @@ export const DRILLS: readonly Drill[] = [
           await Promise.all(Array.from({ length: 250 }, (_, n) => watch(done + n)));
       });
       op.expect(op.isApache || isShed(), "the server closes that client's connection");
+      op.expect(server.isRunning && server.pid === pid, "the server survives");
+    },
+  },
+  {
+    name: "stuck-readers-fill-the-memory",
+    summary:
+      "Clients that ping but never read fill the socket buffers of a follower with 256 MiB, while another reads a large value.",
+    async run(op) {
+      const [follower] = (await op.followers()) as [number];
+      const server = op.server(follower);
+      using container = op.isApache ? undefined : new Container(server, 256 * MIB);
+      // The kernel then takes all their replies, so no limit on the server's own backlogs closes these clients.
+      op.site.namespaces.setSendBuffers(follower, 4 * MIB);
+      await op.restart(follower);
+      const { pid } = server;
+      await op.withClient(follower, async (client) => {
+        await client.create("/large", { data: DATA });
+        await client.create("/stuck");
+        using stuck = new StuckReaders();
+        const paths = Array.from({ length: STUCK_READERS }, (_, n) => `/stuck/${n}`);
+        await Promise.all(paths.map((path) => stuck.add(server.host, server.ports.client, path)));
+        stuck.request("/large", 40);
+        let longestMs = 0;
+        for (const endMs = performance.now() + 15_000; performance.now() < endMs; await op.wait(100)) {
+          const beganMs = performance.now();
+          await client.get("/large");
+          longestMs = Math.max(longestMs, performance.now() - beganMs);
+        }
+        op.measure("longest large read ms", longestMs, STUCK_WAIT_MS);
+        const { children } = await client.children("/stuck");
+        op.expect(children.length === STUCK_READERS, "the stuck clients keep their sessions");
+      });
+      op.note(`socket buffers reached ${Math.round((container?.peakBytes ?? 0) / MIB)} MiB`);
+      op.expect(server.log().includes("its client takes no replies"), "the server closes stuck clients");
       op.expect(server.isRunning && server.pid === pid, "the server survives");
     },
   },
