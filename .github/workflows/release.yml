@@ -8,13 +8,16 @@ on:
 permissions:
   contents: read
 
+env:
+  REGISTRY: ghcr.io
+
 jobs:
   ci:
     uses: ./.github/workflows/ci.yml
 
   pack:
     runs-on: ubuntu-latest
-    timeout-minutes: 15
+    timeout-minutes: 30
     steps:
       - uses: actions/checkout@v6
         with:
@@ -43,6 +46,24 @@ jobs:
           npm pack --pack-destination "$RUNNER_TEMP/release"
           node scripts/build/client-package.mjs "$RUNNER_TEMP/release"
           cp dist/sbom.cdx.json "$RUNNER_TEMP/release"
+      - name: Build the image from the packed package, with S3 and Kerberos
+        run: |
+          version="${GITHUB_REF_NAME#v}"
+          buildah build --file deploy/Dockerfile --tag localhost/menagerie \
+            --build-arg WITH_S3=true --build-arg WITH_KERBEROS=true \
+            --label "org.opencontainers.image.source=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY" \
+            --label "org.opencontainers.image.version=$version" \
+            --label "org.opencontainers.image.revision=$GITHUB_SHA" \
+            "$RUNNER_TEMP/release"
+          buildah run "$(buildah from --pull-never localhost/menagerie)" menagerie --version | grep --fixed-strings "$version"
+          buildah push localhost/menagerie "oci-archive:$RUNNER_TEMP/release/image.tar"
+      - name: Package the chart, with that image as its default
+        run: |
+          version="${GITHUB_REF_NAME#v}"
+          image="$REGISTRY/${GITHUB_REPOSITORY,,}"
+          sed --in-place "s|^  repository: menagerie$|  repository: $image|" deploy/helm/menagerie/values.yaml
+          helm package deploy/helm/menagerie --destination "$RUNNER_TEMP/release/chart"
+          helm template "$RUNNER_TEMP/release/chart/menagerie-$version.tgz" | grep --fixed-strings "$image:$version"
       - uses: actions/upload-artifact@v7
         with:
           name: release
@@ -57,6 +78,7 @@ jobs:
     permissions:
       contents: write
       id-token: write
+      packages: write
     steps:
       - uses: actions/download-artifact@v8
         with:
@@ -65,6 +87,16 @@ jobs:
         with:
           node-version: 26
           package-manager-cache: false
+      # These uploads come first, because they can be repeated, and those to npm cannot.
+      - name: Publish the image and the chart
+        env:
+          TOKEN: ${{ github.token }}
+        run: |
+          version="${GITHUB_REF_NAME#v}"
+          skopeo login "$REGISTRY" --username "$GITHUB_ACTOR" --password-stdin <<< "$TOKEN"
+          helm registry login "$REGISTRY" --username "$GITHUB_ACTOR" --password-stdin <<< "$TOKEN"
+          skopeo copy oci-archive:image.tar "docker://$REGISTRY/${GITHUB_REPOSITORY,,}:$version"
+          helm push "chart/menagerie-$version.tgz" "oci://$REGISTRY/${GITHUB_REPOSITORY_OWNER,,}/charts"
       - name: Publish both packages
         run: for tarball in ./*.tgz; do npm publish "$tarball" --provenance --access public; done
       - name: Create the GitHub release

@@ -10,8 +10,8 @@
 replicas: 3
 
 image:
-  # Set this to the image that you built from deploy/Dockerfile. Nobody has published the default, so it works only on
-  # nodes that already have it, and the chart warns of it. The build arguments are needed only for S3 and Kerberos.
+  # The published chart names the published image. In a checkout, set this to the image that you built from
+  # deploy/Dockerfile: "menagerie" works only on nodes that already have it, and the chart warns of it.
   repository: menagerie
   # The default is the chart's appVersion.
   tag: ""
