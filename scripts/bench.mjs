@@ -12,6 +12,7 @@ async function bundle() {
     entryPoints: {
       main: "bench/main.ts",
       load: "bench/load/main.ts",
+      "bare-server": "bench/member/bare-server.ts",
       "garbage-probe": "bench/servers/garbage-probe.ts",
       "stall-probe": "bench/servers/stall-probe.ts",
     },

@@ -67,7 +67,7 @@ export class Fleet implements AsyncDisposable {
   constructor(
     cluster: Cluster,
     { hasTls, znodes, ioThreads: _, ...settings }: FleetSettings,
-    known: readonly ServerProcess[] = cluster.processes,
+    known: readonly Pick<ServerProcess, "host" | "port">[] = cluster.processes,
   ) {
     this.cluster = cluster;
     // A generator that has failed is reported by its missing reply.

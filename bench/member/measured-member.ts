@@ -10,7 +10,7 @@ import { warmUp, warmupMs } from "../rounds.ts";
 import type { Cluster } from "../servers/cluster.ts";
 
 /** With this timeout, the idle side's sessions ping rarely. */
-const READERS: FleetSettings = { ...TLS_FLEET, sessions: 1000, watches: 5, timeoutMs: 40_000 };
+export const READERS: FleetSettings = { ...TLS_FLEET, sessions: 1000, watches: 5, timeoutMs: 40_000 };
 const WARMUP_RATE = 4000;
 const WARMUP_STAGES = 3;
 
@@ -24,6 +24,7 @@ export interface CpuTime {
 export class MeasuredMember implements AsyncDisposable {
   readonly cluster: Cluster;
   readonly server: ServerProcess;
+  readonly sessions: number;
   /** Half of the sessions read in a loop. */
   readonly reading: FleetLoad;
   fleet!: Fleet;
@@ -33,6 +34,7 @@ export class MeasuredMember implements AsyncDisposable {
   private constructor(cluster: Cluster, sessions: number) {
     this.cluster = cluster;
     this.server = cluster.processes[0]!;
+    this.sessions = sessions;
     this.reading = { readers: sessions >> 1 };
   }
 

@@ -8,8 +8,9 @@ import type { SubjectName } from "../options.ts";
 import { counted } from "../report.ts";
 import { inTurns } from "../rounds.ts";
 import { cost, type Measured, P50, P99, PEAK, RATE, type Workload } from "../workloads.ts";
+import { bareReads } from "./bare-reads.ts";
 import { onOwnCore, withThreadQuota } from "./confinement.ts";
-import { MeasuredMember } from "./measured-member.ts";
+import { type CpuTime, MeasuredMember } from "./measured-member.ts";
 import { largestFleet, takeOver } from "./takeover.ts";
 
 const THREADS = [0, 1, 2, 4];
@@ -22,6 +23,11 @@ const QUOTA_SESSIONS = 600;
 const OWN_CORE_SESSIONS = 4000;
 
 const READS: Metric = { name: "synchronous reads", unit: "/s", better: "higher" };
+const BARE_READS: Metric = { ...READS, name: "their limit: a bare Node.js server that only replies" };
+const ESTIMATED_READS: Metric = {
+  ...READS,
+  name: "estimate, not measured: reads with a processor for each thread",
+};
 const LARGEST: Metric = { name: "largest fleet", unit: "sessions", better: "higher" };
 const CORES = cost(`CPU time at ${counted(STEADY.rate)} requests a second`, "cores");
 
@@ -54,15 +60,22 @@ const OWN_CORE: Workload = {
     measureMembers(
       context,
       0,
-      [READS, cost("p99 of writes", "ms"), cost("their median", "ms"), CORES],
+      [READS, BARE_READS, cost("p99 of writes", "ms"), cost("their median", "ms"), CORES],
       async (member, ms) => {
+        const bare = member.server.kind === "menagerie" ? await bareReads(member, ms) : Number.NaN;
         using _limit = onOwnCore(member.server.pid, member.otherPids);
         const [steady, { total }] = await member.timed(() => member.fleet.measure(STEADY, 2 * ms));
         const reads = await member.fleet.measure(member.reading, ms);
-        return [RATE.of(reads), P99.of(steady), P50.of(steady), total / steady.seconds];
+        return [RATE.of(reads), bare, P99.of(steady), P50.of(steady), total / steady.seconds];
       },
     ),
 };
+
+/** The rate at which the busiest thread would be saturated, if the work outside the main thread were divided evenly. */
+function estimatedReads(count: number, { total, mainThread }: CpuTime, ioThreads: number | "auto"): number {
+  if (ioThreads === "auto" || ioThreads === 0) return Number.NaN;
+  return count / Math.max(mainThread, (total - mainThread) / ioThreads);
+}
 
 function threads(ioThreads: number | "auto"): Workload {
   const costs = ["read", "reconnect"].flatMap((each) => [
@@ -75,19 +88,25 @@ function threads(ioThreads: number | "auto"): Workload {
     title: `a member on shared cores, with ioThreads=${ioThreads}`,
     fixture: "member",
     run: (context) =>
-      measureMembers(context, ioThreads, [READS, ...costs, CORES, PEAK], async (member, ms) => {
-        const { fleet, reading, server } = member;
-        const [steady, ofSteady] = await member.timed(() => fleet.measure(STEADY, ms));
-        const [reads, ofReads] = await member.timed(() => fleet.measure(reading, ms));
-        const [reconnects, ofReconnects] = await member.timed(() => fleet.reconnect());
-        return [
-          RATE.of(reads),
-          ...[ofReads.total, ofReads.mainThread].map((seconds) => (seconds * 1e6) / reads.count),
-          ...[ofReconnects.total, ofReconnects.mainThread].map((seconds) => (seconds * 1e6) / reconnects),
-          ofSteady.total / steady.seconds,
-          processMemory(server.pid).peakRssBytes / 2 ** 20,
-        ];
-      }),
+      measureMembers(
+        context,
+        ioThreads,
+        [READS, ESTIMATED_READS, ...costs, CORES, PEAK],
+        async (member, ms) => {
+          const { fleet, reading, server } = member;
+          const [steady, ofSteady] = await member.timed(() => fleet.measure(STEADY, ms));
+          const [reads, ofReads] = await member.timed(() => fleet.measure(reading, ms));
+          const [reconnects, ofReconnects] = await member.timed(() => fleet.reconnect());
+          return [
+            RATE.of(reads),
+            estimatedReads(reads.count, ofReads, ioThreads),
+            ...[ofReads.total, ofReads.mainThread].map((seconds) => (seconds * 1e6) / reads.count),
+            ...[ofReconnects.total, ofReconnects.mainThread].map((seconds) => (seconds * 1e6) / reconnects),
+            ofSteady.total / steady.seconds,
+            processMemory(server.pid).peakRssBytes / 2 ** 20,
+          ];
+        },
+      ),
   };
 }
 

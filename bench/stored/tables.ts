@@ -56,7 +56,7 @@ const isStall = ({ name }: MetricReport): boolean => name.endsWith(": longest st
 /** One row for each metric, for workloads that have few metrics in common. */
 export const rowPerMetric: ReportLayout = (result) =>
   result.metrics
-    .filter((metric) => !isStall(metric))
+    .filter((metric) => !isStall(metric) && (metric.menagerie ?? metric.apache) !== undefined)
     .map((metric, i) => ({
       Workload: i === 0 ? capitalised(result.title) : "",
       Measurement: measurementOf(metric),
