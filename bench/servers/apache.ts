@@ -11,8 +11,8 @@ function jarsOf(kind: ApacheKind): string[] {
 /** Returns the Apache ZooKeeper of the interop tests that a suite is compared with, without its logging back end. */
 export function installedApache(suite: SuiteName): { kind: ApacheKind; version: string; classPath: string } {
   const kind = suite === "member" ? "apache-3.10" : "apache-3.9";
-  // Maven's 3.10 lacks Netty's native transport, without which Apache would be at a disadvantage.
-  const epoll = jarsOf("apache-3.9").filter((jar) => jar.includes("-epoll-"));
-  const jars = [...new Set([...jarsOf(kind), ...epoll])].filter((jar) => !jar.includes("/slf4j-simple"));
+  // Maven's 3.10 lacks Netty's native transport and TLS, without which Apache would be at a disadvantage.
+  const native = jarsOf("apache-3.9").filter((jar) => /-(epoll|tcnative)-/.test(jar));
+  const jars = [...new Set([...jarsOf(kind), ...native])].filter((jar) => !jar.includes("/slf4j-simple"));
   return { kind, version: /zookeeper-([\d.]+)\.jar/.exec(jars.join())![1]!, classPath: jars.join(":") };
 }

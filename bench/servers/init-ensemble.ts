@@ -14,6 +14,8 @@ const CHANGES = {
 };
 const APACHE_CHANGES = {
   serverCnxnFactory: "org.apache.zookeeper.server.NettyServerCnxnFactory",
+  // Netty's BoringSSL. If it cannot be loaded, no client connects, so there is no silent fallback to the JDK's TLS.
+  "ssl.sslProvider": "OPENSSL",
   "admin.enableServer": false,
 };
 const NOT_FOR_APACHE = /^(admin|metricsProvider|backup|history)\.|\.crl\./;

@@ -43,7 +43,10 @@ export function sideOf(
 export function describeSides({ suite, subjects, baseline }: BenchOptions): Record<string, string> {
   return {
     menagerie: JSON.parse(readFileSync(join(REPOSITORY, "package.json"), "utf8")).version,
-    ...(subjects.includes("apache") && { "apache zookeeper": installedApache(suite).version }),
+    ...(subjects.includes("apache") && {
+      "apache zookeeper": installedApache(suite).version,
+      "apache tls": "Netty's native TLS",
+    }),
     ...(subjects.includes("baseline") && { baseline: baseline! }),
   };
 }
