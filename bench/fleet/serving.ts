@@ -1,6 +1,8 @@
 import { connect } from "../../src/client/index.ts";
+import { machineTicks } from "../../test/support/processes/proc.ts";
 import type { BenchContext } from "../bench-context.ts";
 import { wait } from "../load/interval.ts";
+import type { LoadResult } from "../load/jobs.ts";
 import type { SubjectName } from "../options.ts";
 import { counted } from "../report.ts";
 import { inTurns, warmupMs } from "../rounds.ts";
@@ -8,12 +10,12 @@ import { takeGarbage } from "../servers/process-probes.ts";
 import { measureRounds } from "../suites/steady.ts";
 import { CPU_COST, cost, P50, P99, RATE, type Workload } from "../workloads.ts";
 import { FLUSH_DELAY_MS, Fleet, type FleetLoad, type FleetSettings } from "./fleet.ts";
+import { metricsAt, RATES } from "./rates.ts";
 import { TLS_FLEET } from "./reconnecting.ts";
 
 /** With this timeout the idle side's sessions ping rarely. Under an open-loop load they ping as with one of 10 s. */
 const TIMEOUT_MS = 40_000;
-const HIGH_RATE = 4000;
-const LOW_RATE = 1000;
+const [HIGH_RATE, MIDDLE_RATE, LOW_RATE] = RATES;
 const LEAD_IN_MS = 4000;
 const FAN_OUT_BYTES = 100_000;
 const PRODUCTION_LOAD = { workers: 48 };
@@ -55,6 +57,15 @@ export const PRODUCTION: Workload = {
   },
 };
 
+/** Measures an open-loop load. The figures are those of {@link metricsAt}. */
+async function atRate(fleet: Fleet, rate: number, ms: number): Promise<LoadResult & { figures: number[] }> {
+  const before = machineTicks();
+  const result = await fleet.measure({ rate }, ms);
+  const { all, idle } = machineTicks();
+  const load = 1 - (idle - before.idle) / (all - before.all);
+  return { ...result, figures: [P99.of(result), P50.of(result), 100 * load] };
+}
+
 /** Open-loop loads below saturation, and a value that all sessions watch. */
 export const serving = (ioThreads?: number): Workload => ({
   name: ioThreads === undefined ? "serving" : `serving-threads-${ioThreads}`,
@@ -62,7 +73,7 @@ export const serving = (ioThreads?: number): Workload => ({
   flushDelayMs: FLUSH_DELAY_MS,
   async run(context) {
     const { subjects, seconds, givenSizes } = context.options;
-    const { sessions = TLS_FLEET.sessions, rounds = 3 } = givenSizes;
+    const { sessions = TLS_FLEET.sessions, rounds = 7 } = givenSizes;
     const fleets = await warmFleets(
       context,
       { ...TLS_FLEET, sessions, timeoutMs: TIMEOUT_MS, ioThreads },
@@ -75,14 +86,15 @@ export const serving = (ioThreads?: number): Workload => ({
       await takeGarbage(cluster.processes);
       await fleet.during({ rate: HIGH_RATE }, () => wait(LEAD_IN_MS));
       await takeGarbage(cluster.processes);
-      const high = await fleet.measure({ rate: HIGH_RATE }, 2 * seconds * 1000);
+      const high = await atRate(fleet, HIGH_RATE, 2 * seconds * 1000);
       const { bytes, minor, full } = await takeGarbage(cluster.processes);
-      const low = await fleet.measure({ rate: LOW_RATE }, seconds * 1000);
+      // At every rate, the p99 comes from at least 4,000 writes with the default sizes.
+      const middle = await atRate(fleet, MIDDLE_RATE, 2 * seconds * 1000);
+      const low = await atRate(fleet, LOW_RATE, 4 * seconds * 1000);
       const fanOutMs = await fleet.fanOut(FAN_OUT_BYTES);
       const peakMib = cluster.peakMib / cluster.processes.length;
       return [
-        P99.of(high),
-        P50.of(high),
+        ...[high, middle, low].flatMap((each) => each.figures),
         bytes / high.count,
         minor,
         full,
@@ -92,8 +104,7 @@ export const serving = (ioThreads?: number): Workload => ({
       ];
     });
     const metrics = [
-      cost(`p99 of writes at ${counted(HIGH_RATE)} requests a second`, "ms"),
-      cost("their median", "ms"),
+      ...RATES.flatMap((rate) => Object.values(metricsAt(rate))),
       cost("allocated by all servers", "bytes/request"),
       { ...cost("minor collections", "in a round"), isCount: true },
       { ...cost("full collections", "in a round"), isCount: true },

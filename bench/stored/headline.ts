@@ -1,4 +1,5 @@
 import { tableOf } from "../../test/support/repository/generated-section.ts";
+import { metricsAt } from "../fleet/rates.ts";
 import { figureOf, figureText } from "../report.ts";
 import type { StoredResult } from "./stored-results.ts";
 import { ratioOf } from "./tables.ts";
@@ -9,7 +10,13 @@ const ROWS = [
   ["Pipelined writes per second", "ensemble-set", "rate"],
   ["Production workload: operations per second", "production", "rate"],
   ["Production workload: memory of one server", "production", "RSS"],
-  ["p99 of writes with 3,000 TLS sessions", "serving", "p99 of writes at 4,000 requests a second"],
+  ["Time to connect 3,000 TLS sessions after a start", "first-minute", "all sessions are connected"],
+  ["p99 of their writes at 2,000 requests a second", "serving", metricsAt(2000).p99.name],
+  [
+    "p99 of writes with 3,000 TLS sessions at 4,000 requests a second, near the machine's limit",
+    "serving",
+    metricsAt(4000).p99.name,
+  ],
 ] as const;
 
 /** Renders the README's comparison with Apache. A row whose result is not stored is omitted. */

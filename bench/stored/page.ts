@@ -4,10 +4,12 @@ import { tableOf, withSection } from "../../test/support/repository/generated-se
 import { flagOf } from "../options.ts";
 import { SUITES } from "../suites/index.ts";
 import { headlineTable } from "./headline.ts";
+import { latencyPlot } from "./latency-plot.ts";
 import { readStored, type StoredResult } from "./stored-results.ts";
 import { type ReportLayout, resultTable, rowPerMetric, rowPerWorkload } from "./tables.ts";
 
 const PAGE = "docs/reference/performance.md";
+const PLOT = "images/fleet-latency.svg";
 
 /** The layout of each generated section. */
 const LAYOUTS = {
@@ -45,7 +47,8 @@ function groupBy(
 
 function machineText({ machine }: StoredResult): string {
   const version = machine["apache zookeeper"];
-  const apache = version === undefined ? "" : `, Apache ZooKeeper ${version}, ${machine.java}`;
+  const tls = machine["apache tls"] === undefined ? "" : ` with ${machine["apache tls"]}`;
+  const apache = version === undefined ? "" : `, Apache ZooKeeper ${version}${tls}, ${machine.java}`;
   return `${machine.processors}, ${machine["memory GiB"]} GiB, Linux, Menagerie ${machine.menagerie}, Node.js ${machine.node}${apache}`;
 }
 
@@ -84,6 +87,11 @@ export function pageFiles(repository: string): Map<string, string> {
     const results = stored.filter((each) => sectionOf(each) === section);
     fill(PAGE, section, results.length === 0 ? "" : resultTable(results, layout));
   }
+  const serving = stored.find(({ suite, name }) => suite === "fleet" && name === "serving");
+  const plot = serving && latencyPlot(serving);
+  if (plot !== undefined) files.set(`docs/${PLOT}`, plot);
+  const caption = "The latency of writes against the rate. A vertical line spans the rounds.";
+  fill(PAGE, "latency-plot", plot === undefined ? "" : `![${caption}](../${PLOT})\n\n${caption}`);
   fill(PAGE, "runs", runTable(stored));
   fill("README.md", "performance", headlineTable(stored));
   return files;

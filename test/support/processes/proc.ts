@@ -66,6 +66,12 @@ export function stealSeconds(): number {
   return Number(readFileSync("/proc/stat", "utf8").split(/\s+/)[8]) / TICKS_PER_SECOND;
 }
 
+/** The clock ticks of all processors since the boot, and those in which they were idle or waited for a disk. */
+export function machineTicks(): { all: number; idle: number } {
+  const ticks = readFileSync("/proc/stat", "utf8").split(/\s+/, 9).slice(1).map(Number);
+  return { all: ticks.reduce((sum, each) => sum + each), idle: ticks[3]! + ticks[4]! };
+}
+
 export interface ResidentMemory {
   /** The current resident set size, in bytes. */
   readonly rssBytes: number;

@@ -2,6 +2,7 @@ import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
+import { metricsAt, RATES } from "../../../../bench/fleet/rates.ts";
 import { parseOptions } from "../../../../bench/parse-options.ts";
 import { REPOSITORY } from "../../../../bench/paths.ts";
 import { type Figures, metricReports } from "../../../../bench/report.ts";
@@ -121,6 +122,28 @@ describe("bench --store", () => {
     expect(pageFiles(checkoutWith(multi([], rounds))).get(PAGE)).toContain(
       "| 90.0 | 100 | 0.90 (0.90 … 1.20) |",
     );
+  });
+
+  it("plots the latency of both products against the rate, on a logarithmic axis", () => {
+    const metrics = RATES.flatMap((rate) => Object.values(metricsAt(rate)));
+    const rounds = (...values: number[]) => values.map((ms) => metrics.map(() => ms));
+    const serving = (figures: Figures) =>
+      pageFiles(
+        checkoutWith({
+          ...multi([]),
+          suite: "fleet",
+          name: "serving",
+          metrics: metricReports(metrics, figures),
+        }),
+      );
+    const files = serving({ menagerie: rounds(1, 10, 100), apache: rounds(100, 100, 100) });
+    const plot = files.get("docs/images/fleet-latency.svg")!;
+    const heights = (colour: string) =>
+      [...plot.matchAll(new RegExp(`cy="(\\d+)" r="3" fill="${colour}"`, "g"))].map(([, y]) => Number(y));
+    expect([heights("#0072b2"), heights("#d55e00")]).toEqual([Array(6).fill(154), Array(6).fill(56)]);
+    expect(plot).toContain(" 252V56");
+    expect(files.get(PAGE)).toContain("](../images/fleet-latency.svg)");
+    expect(serving({ menagerie: rounds(1) }).get(PAGE)).not.toContain("fleet-latency.svg");
   });
 
   it("keeps the noise of a measurement with its stored result", () => {
