@@ -6,9 +6,12 @@ import { isShort, memoryVerdict, SMALL_BYTES, shortageLine } from "./memory-verd
 const MIB = 1024 * 1024;
 /** More than a process can allocate, so the readings become denser as the room shrinks. */
 const BYTES_PER_MS = 16 * MIB;
-/** A command such as `watch` keeps its size for days. Only that size is then read, once a second. */
+/** A command such as `watch` keeps its size for days. Only that size is then read. */
 const IDLE_MS = 10_000;
-const IDLE_PAUSE_MS = 1000;
+/** An idle shell can begin to grow at any moment, so its pause also depends on the room that was last seen. */
+const IDLE_BYTES_PER_MS = MIB;
+const IDLE_PAUSE_MS_MIN = 100;
+const PAUSE_MS_MAX = 1000;
 /** Less growth does not end that state. The garbage of dense readings alone adds over 1 MiB in that time. */
 const STEADY_BYTES = 4 * MIB;
 /** Growth counts from the command's size between one and two of these intervals before the room became short. */
@@ -62,13 +65,14 @@ export function memoryCheck(
   let steady = { bytes: 0, sinceMs: probes.nowMs() };
   let earlierBytes = command.earlierBytes ?? 0;
   let recent = { bytes: earlierBytes, atMs: probes.nowMs() };
+  let idlePauseMs = IDLE_PAUSE_MS_MIN;
   return () => {
     const nowMs = probes.nowMs();
     // A reading can fail while no file descriptor is free.
     const ownBytes = probes.ownBytes() || steady.bytes;
     if (ownBytes > steady.bytes + STEADY_BYTES) steady = { bytes: ownBytes, sinceMs: nowMs };
     steady.bytes = Math.min(steady.bytes, ownBytes);
-    if (nowMs - steady.sinceMs > IDLE_MS) return { ownBytes, earlierBytes, pauseMs: IDLE_PAUSE_MS };
+    if (nowMs - steady.sinceMs > IDLE_MS) return { ownBytes, earlierBytes, pauseMs: idlePauseMs };
     if (nowMs - limits.atMs > LIMITS_AGE_MS_MAX) limits = { all: probes.limits() ?? limits.all, atMs: nowMs };
     const readings = limits.all.map((limit) => ({
       limitBytes: limit.bytes,
@@ -89,7 +93,8 @@ export function memoryCheck(
     }
     const roomBytes = Math.min(...readings.map((reading) => reading.roomBytes));
     const pauseMsMin = ownBytes < SMALL_BYTES ? SMALL_PAUSE_MS_MIN : PAUSE_MS_MIN;
-    const pauseMs = Math.min(IDLE_PAUSE_MS, Math.max(pauseMsMin, roomBytes / BYTES_PER_MS));
+    const pauseMs = Math.min(PAUSE_MS_MAX, Math.max(pauseMsMin, roomBytes / BYTES_PER_MS));
+    idlePauseMs = Math.min(PAUSE_MS_MAX, Math.max(IDLE_PAUSE_MS_MIN, roomBytes / IDLE_BYTES_PER_MS));
     return { ownBytes, earlierBytes, roomBytes, pauseMs };
   };
 }

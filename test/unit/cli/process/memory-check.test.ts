@@ -61,12 +61,27 @@ test("a growing command obeys a limit that has been lowered", () => {
   expect(state.ownMib).toBeLessThan(256);
 });
 
-test("an idle command reads only its own size, once a second, however little room there is", () => {
+test.each([300, 600, 780])(
+  "a shell that grows after a pause, beside %i MiB, is ended in time",
+  (neighbourMib) => {
+    const { state, stop, run, roomBytes } = command();
+    state.neighbourMib = neighbourMib;
+    run(60_000);
+    run(60_000, 700);
+    expect(stop).toHaveBeenCalled();
+    expect(roomBytes()).toBeGreaterThan(0);
+  },
+);
+
+test.each([
+  [4096, 60],
+  [1024, 600],
+])("an idle command within %i MiB reads only its own size, %i times a minute", (limitMib, checks) => {
   const { state, run, roomBytes } = command();
-  state.neighbourMib = 850;
+  Object.assign(state, { limitMib, neighbourMib: 850 });
   // The readings make garbage.
-  run(11_000, 0.25);
+  run(12_000, 0.25);
   roomBytes.mockClear();
-  expect(run(60_000)).toBe(60);
+  expect(run(60_000)).toBe(checks);
   expect(roomBytes).not.toHaveBeenCalled();
 });
