@@ -27,7 +27,7 @@ const BEFORE_THE_START =
 const SESSIONS_KEPT =
   "The backup's sessions are restored too. Restart their clients, or restore with --end-sessions instead.";
 const UNRELATED =
-  "This backup seems to be of another ensemble: none of its top-level znodes was created in the current tree.";
+  "All top-level znodes of this backup have been deleted since, or it is of another ensemble.";
 const COUNTERS_REPEAT =
   "Versions and sequence numbers go back with the data, so counters that are kept in them repeat.";
 const OLD_FILES =

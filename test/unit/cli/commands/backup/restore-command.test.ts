@@ -8,7 +8,14 @@ import type { TxnBody } from "../../../../../src/protocol/txn.ts";
 import { makeZxid } from "../../../../../src/protocol/zxid.ts";
 import { commandsOf } from "../../../../support/clients/backup-commands.ts";
 import { newDisk, range } from "../../../../support/data/storage.ts";
-import { bytes, createBody, logged, newDatabase, setDataBody } from "../../../../support/data/tree.ts";
+import {
+  bytes,
+  createBody,
+  deleteBody,
+  logged,
+  newDatabase,
+  setDataBody,
+} from "../../../../support/data/tree.ts";
 
 afterEach(() => void vi.restoreAllMocks());
 
@@ -99,6 +106,12 @@ test.each([
   const { run } = await backupOf([A]);
   serve(epoch, bodies);
   expect((await run("restore", { dryRun: true })).includes("another ensemble")).toBe(warns);
+});
+
+test("a preview does not take recreated top-level znodes for proof of another ensemble", async () => {
+  const { run } = await backupOf([A]);
+  serve(1, [A, deleteBody("/a"), A]);
+  expect(await run("restore", { dryRun: true })).toContain("have been deleted since, or");
 });
 
 test("old logs in --data-log-dir stop even a dry run", async () => {
