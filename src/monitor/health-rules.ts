@@ -104,8 +104,9 @@ export function hasHiddenMembers(members: readonly Pick<MemberStatus, "role" | "
   // A member that allows no `srvr` may be the leader or a follower.
   const leader = members.find(({ role }) => role === "leader");
   if (leader === undefined) return count("follower") + count("observer") > 0 && count("unknown") === 0;
-  // Without the metrics, a leader proves one follower. Of two members, the other may be an observer.
-  const { synced_followers: followers = members.length > 2 ? 1 : 0, synced_observers: observers = 0 } =
+  // Without the metrics, a leader proves one follower. Of two possible voters, the other may be an observer.
+  const needsFollower = members.length - count("observer") > 2;
+  const { synced_followers: followers = needsFollower ? 1 : 0, synced_observers: observers = 0 } =
     leader.numbers;
   return followers > count("follower") + count("unknown") || observers > count("observer") + count("unknown");
 }
