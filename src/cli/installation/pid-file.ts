@@ -15,7 +15,8 @@ const SERVER_ARGUMENTS = [
   // Apache's script passes this to a main class of any name.
   / -Dzookeeper\.log\.file=zookeeper-((?!-cli-)\S)*-server-/,
   /zookeeper\S*-fatjar\.jar server /,
-  /(^|[ /\\])(zk-server\.js|zkServer(\.sh)?)( --config .+)? start-foreground( |$)/,
+  // Not zkServer.sh: with ZOO_NOEXEC it is the server's parent, and a signal would end only that shell.
+  /(^|[ /\\])(zk-server\.js|zkServer)( --config .+)? start-foreground( |$)/,
   /(^|[ /\\])menagerie(\.js)? server(?! (start|stop|restart|status|version|print-cmd)( |$))( |$)/,
 ];
 /** `PF_KTHREAD` among the flags in `/proc/PID/stat`. */

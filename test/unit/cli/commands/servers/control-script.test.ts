@@ -324,6 +324,7 @@ test.each([
   ["node\0/opt/dist/bin/zk-server.js\0stop\0", "S", false],
   ["node\0/opt/dist/bin/menagerie.js\0server\0conf/zoo.cfg\0", "S", true],
   ["node\0/usr/bin/zkServer\0--config\0/etc/zk\0start-foreground\0", "S", true],
+  ["bash\0/opt/bin/zkServer.sh\0start-foreground\0", "S", false],
   ["", "S 2 0 0 0 -1 2129984", false],
 ])("%j in state %s is a server: %s", (line, state, expected) => {
   fakeProcesses({ [OLD_PID]: line }, state);
