@@ -25,7 +25,8 @@ export interface AdminAccess {
 /** Resolves `ADMIN_FLAGS`: the AdminServers of `--admin`, or else those that the servers report. @throws CliError */
 export async function adminAccessOf(flags: AdminFlags, variables: Variables): Promise<AdminAccess> {
   const client = transportOptionsOf(flags, variables);
-  await requireUsableTls(client);
+  const isPlain = flags.admin?.split(",").every((entry) => entry.trim().startsWith("http://"));
+  if (!isPlain) await requireUsableTls(client);
   const pem = await pemIdentity(client.tls);
   const auth = credentialsOf(flags, variables).at(-1);
   const urls = await urlsOf(flags, variables, client);

@@ -75,3 +75,10 @@ test("an unusable store is named if the call fails", async () => {
   const { err } = await run(`leader transfer ${flagsWith({ keyStore: testCa.pem })} ${admin}`);
   expect(err).toContain("keyStore.pem cannot be used: there is no private key in it");
 });
+
+test("an unusable --ca stops only the calls that use TLS", async () => {
+  const { write, admin } = await started({ ...TRUSTS_ADDRESS, "admin.forceHttps": "false" });
+  const line = `backup ${directoryWith()} --ca ${write("empty", "")}`;
+  expect(await run(`${line} ${admin.replace(" ", " http://")}`)).toMatchObject({ code: 0 });
+  expect((await run(`${line} ${admin}`)).err).toContain("empty.pem cannot be used");
+});
