@@ -1,4 +1,5 @@
 import { counted, shellWord } from "../../base/text.ts";
+import { trailingSequence } from "../../protocol/counter-marker.ts";
 import type { ChangeLine, HistoryQuery, RangeLine } from "../../protocol/history.ts";
 import { type Zxid, zxidText } from "../../protocol/zxid.ts";
 import { ActionError, listed } from "../action-error.ts";
@@ -47,7 +48,7 @@ interface Search {
 /** The last deletion below a root that still exists. */
 interface PartialDeletion {
   readonly deletion: SubtreeDeletion;
-  /** Its parts, and the earlier deletions that are still in effect and are not finished jobs. */
+  /** Its parts, and the other deletions that are still in effect and are not finished jobs. */
   readonly candidates: readonly Candidate[];
   /** The offer to revert its whole period, if several sessions took part. A script may use one for each znode. */
   readonly periodChoices: readonly string[];
@@ -220,8 +221,10 @@ async function partialDeletion(
   period: Period = {},
 ): Promise<PartialDeletion | undefined> {
   let consumers = new Set<string>();
+  let consumersDeletions: SubtreeChange[] = [];
   const { changes, start, notes } = await search(sendQuery, root, period, (_, all) => {
     consumers = consumersOf(root, all);
+    consumersDeletions = missingBefore(all).filter(({ session }) => consumers.has(session));
     return all.findLastIndex(({ kind, session }) => kind === "delete" && !consumers.has(session));
   });
   if (start === undefined) return undefined;
@@ -249,12 +252,17 @@ async function partialDeletion(
   const earlier = candidatesOf(root, missingBefore(changes, start)).filter(
     ({ mayBeFinishedJobs, deletions }) => !mayBeFinishedJobs && !consumers.has(deletions[0]!.session),
   );
+  const hasJobs = parts.some(({ mayBeFinishedJobs }) => mayBeFinishedJobs);
+  // One new sibling makes a session look like a consumer, which is too little reason to prefer a job to its deletion.
+  const doubtful = candidatesOf(root, hasJobs ? consumersDeletions : []).filter(({ deletions }) =>
+    deletions.every(({ path }) => trailingSequence(path) === undefined),
+  );
   const whole = `all changes in ${root} from then until ${timeOf(end)}. A finished job would run again`;
   return {
     deletion,
-    candidates: [...earlier, ...parts],
+    candidates: [...earlier, ...doubtful, ...parts],
     periodChoices: parts.length > 1 ? [periodChoice(root, start, end, whole)] : [],
-    hasJobs: parts.some(({ mayBeFinishedJobs }) => mayBeFinishedJobs),
+    hasJobs,
     creators: new Map(
       changes.filter(({ kind }) => kind === "create").map(({ path, session }) => [path, session]),
     ),
@@ -327,11 +335,11 @@ function cancelsOut(previous: SubtreeChange | undefined, { kind, zxid, path }: S
   return kind === "delete" && previous?.kind === "create" && previous.zxid === zxid && previous.path === path;
 }
 
-/** The deletions before `start` whose znodes were still missing then, oldest first. */
-function missingBefore(changes: readonly SubtreeChange[], start: SubtreeChange): SubtreeChange[] {
+/** The deletions whose znodes were still missing before `start`, or else at the end, oldest first. */
+function missingBefore(changes: readonly SubtreeChange[], start?: SubtreeChange): SubtreeChange[] {
   const missing = new Map<string, SubtreeChange>();
   for (const change of changes) {
-    if (change.zxid >= start.zxid) break;
+    if (start !== undefined && change.zxid >= start.zxid) break;
     if (change.kind === "delete") missing.set(change.path, change);
     else missing.delete(change.path);
   }

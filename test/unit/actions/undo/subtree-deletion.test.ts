@@ -198,6 +198,21 @@ test.each<[string, Change[][]]>([
   await expect(choose(...phases)).rejects.toThrow(new RegExp(`${UNCLEAR}.*would run again`, "s"));
 });
 
+const REPLACED: Change[] = [
+  ["delete", "/t/29", { session: "0xa" }],
+  ["create", "/t/status"],
+];
+
+test.each<[string, Change[]]>([
+  ["before", [...REPLACED, FINISHED]],
+  ["after", [FINISHED, ...REPLACED]],
+])(
+  "a deletion %s a finished job competes with it, although a sibling was created since",
+  async (_, changes) => {
+    await expect(choose(CREATION, JOBS, changes)).rejects.toThrow(/you mean\.\n.* deleted \/t\/29\. To undo/);
+  },
+);
+
 /** What a worker writes in one txn when it starts a job again. */
 const markerAt = (zxid: number): Change[] =>
   (["create", "delete"] as const).map((kind) => [
