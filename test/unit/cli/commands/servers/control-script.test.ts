@@ -325,6 +325,8 @@ test.each([
   ["node\0/opt/dist/bin/menagerie.js\0server\0conf/zoo.cfg\0", "S", true],
   ["node\0/usr/bin/zkServer\0--config\0/etc/zk\0start-foreground\0", "S", true],
   ["bash\0/opt/bin/zkServer.sh\0start-foreground\0", "S", false],
+  ["bash\0/opt/bin/zkServer\0start-foreground\0", "S", false],
+  ["/bin/sh\0-c\0java QuorumPeerMain zoo.cfg; echo ended\0", "S", false],
   ["", "S 2 0 0 0 -1 2129984", false],
 ])("%j in state %s is a server: %s", (line, state, expected) => {
   fakeProcesses({ [OLD_PID]: line }, state);
