@@ -407,6 +407,8 @@ export class PeerContext {
     if (!sameMembers(committed, membership)) this.promises.assume(votersOf({ committed, lastSeen: null }));
     const isStillProposed = lastSeen !== null && lastSeen.version > membership.version;
     this.#setView({ committed: membership, lastSeen: isStillProposed ? lastSeen : null });
+    // A voter that restarts assumes no promise to a former one.
+    if (!votersOf(this.view).has(this.sid)) this.promises.revoke();
     return true;
   }
 

@@ -179,6 +179,19 @@ test.each<[string, number[], (cluster: PeerCluster, client: HarnessClient) => vo
   expect(hasNode(cluster, 5, "/lock")).toBe(false);
 });
 
+test("a removed voter gives its extension up, because a restart erases the promises to it", () => {
+  const [cluster] = lockedAt(1, [], 2);
+  const leftMs = () => cluster.peer(1).promises.extension.untilMs - cluster.nowOf(1).elapsedMs;
+  expect(leftMs()).toBeGreaterThan(TIMEOUT_MS);
+  expect(reconfig(cluster.connect(2), { leavingServers: "1" })).toBe(0);
+  isolate(cluster, 1);
+  cluster.advance(1000);
+  cluster.kill(2);
+  cluster.start(2);
+  cluster.until(() => cluster.peer(2).isServing);
+  expect(leftMs()).toBeLessThanOrEqual(0);
+});
+
 test("a promise to a member that has just left is not released in a long term", () => {
   const [cluster, client] = lockedAt(2, [1]);
   run(cluster, client, 14_000);
