@@ -1,7 +1,7 @@
 import { invariant } from "../../../base/invariant.ts";
 import { LeaseExtension } from "../../pipeline/connections/lease-extension.ts";
 import type { ServerMachine } from "../../pipeline/server-machine.ts";
-import { containsAllQuorums, type QuorumView } from "../../quorum/quorum-view.ts";
+import { containsAllQuorums, type QuorumView, votersOf } from "../../quorum/quorum-view.ts";
 import type { Oracle } from "../oracle.ts";
 import type { LeaseMessage } from "./lease-packets.ts";
 import type { LeaseTiming } from "./lease-timing.ts";
@@ -121,7 +121,7 @@ export class LeasePromises {
       for (const [holder, endMs] of promises)
         if (released.includes(holder)) promises.set(holder, Math.min(endMs, releasedMs));
     if (!holders.includes(sid)) this.revoke();
-    else if (followerMs > nowMs && this.agreesWith(timing)) this.extension.extend(followerMs, nowMs);
+    else if (followerMs > nowMs && this.agreesWith(timing)) this.#extend(followerMs);
   }
 
   /** Gives up this member's extension. */
@@ -140,11 +140,11 @@ export class LeasePromises {
 
   /** Counts such a promise of `voter`, which this member requested at `requestedMs`. */
   granted(voter: number, requestedMs: number): void {
-    const { nowMs, sid, tickMs, view } = this.#context;
+    const { sid, tickMs, view } = this.#context;
     this.#granted.set(voter, requestedMs);
     const voters = [...this.#granted].filter(([, atMs]) => atMs >= requestedMs).map(([id]) => id);
     if (containsAllQuorums(view, new Set([sid, ...voters])))
-      this.extension.extend(requestedMs + SILENCE_TICKS * tickMs, nowMs);
+      this.#extend(requestedMs + SILENCE_TICKS * tickMs);
   }
 
   /** The simulator also compares the extension with the promises of the other members. */
@@ -154,6 +154,12 @@ export class LeasePromises {
     invariant(sinceMs <= nowMs, "an extension begins in the future");
     invariant(untilMs <= nowMs + this.lengthMs, "an extension lasts longer than any promise");
     invariant(oracle === undefined || this.#assumed.size === 0, "promises are assumed despite an oracle");
+  }
+
+  /** A removed voter keeps following, but a voter that restarts assumes no promise to it. */
+  #extend(untilMs: number): void {
+    const { nowMs, sid, view } = this.#context;
+    if (votersOf(view).has(sid)) this.extension.extend(untilMs, nowMs);
   }
 
   #endAfter(extensionMs: number): number {

@@ -192,6 +192,31 @@ test("a removed voter gives its extension up, because a restart erases the promi
   expect(leftMs()).toBeLessThanOrEqual(0);
 });
 
+test("a removed voter gets no extension from a round that still names it", () => {
+  const [cluster, client] = lockedAt(1, [], 2);
+  run(cluster, client, 1000);
+  cluster.advance(1200);
+  expect(reconfig(cluster.connect(2), { leavingServers: "1" })).toBe(0);
+  cluster.advance(550);
+  client.request(OpCode.ping);
+  cluster.mute(1);
+  run(cluster, client, 1000);
+  cluster.kill(2);
+  cluster.start(2);
+  run(cluster, client, TIMEOUT_MS);
+  expect([client.isClosed, hasNode(cluster, 2, "/lock")]).toEqual([true, true]);
+});
+
+test("a removed voter gets no extension during a silence", () => {
+  const [cluster, client] = lockedAt(1, [], 4);
+  expect(reconfig(cluster.connect(4), { leavingServers: "1" })).toBe(0);
+  cluster.block(4, 1);
+  cluster.block(1, 4);
+  run(cluster, client, 2000);
+  cluster.stall(4, 900, () => {}, 100);
+  expect(cluster.peer(1).promises.extension.untilMs).toBeLessThan(cluster.nowOf(1).elapsedMs);
+});
+
 test("a promise to a member that has just left is not released in a long term", () => {
   const [cluster, client] = lockedAt(2, [1]);
   run(cluster, client, 14_000);
