@@ -15,11 +15,9 @@ const SERVER_ARGUMENTS = [
   // Apache's script passes this to a main class of any name.
   / -Dzookeeper\.log\.file=zookeeper-((?!-cli-)\S)*-server-/,
   /zookeeper\S*-fatjar\.jar server /,
-  /(^|[ /\\])(zk-server\.js|zkServer)( --config .+)? start-foreground( |$)/,
+  /(^|[ /\\])(zk-server\.js|zkServer(\.sh)?)( --config .+)? start-foreground( |$)/,
   /(^|[ /\\])menagerie(\.js)? server(?! (start|stop|restart|status|version|print-cmd)( |$))( |$)/,
 ];
-/** A wrapper, as with ZOO_NOEXEC, has a server's arguments too. A signal would end only that shell. */
-const SHELL = /^(\S*\/)?(ba|da)?sh /;
 /** `PF_KTHREAD` among the flags in `/proc/PID/stat`. */
 const KERNEL_THREAD = 0x20_0000;
 
@@ -71,14 +69,22 @@ export function isAlive(pid: number): boolean {
  */
 export function isZooKeeper(pid: number): boolean {
   if (!isAlive(pid)) return false;
-  const commandLine = (procFile(pid, "cmdline") ?? commandLineByPs(pid))?.replaceAll("\0", " ").trim();
-  if (commandLine)
-    return !SHELL.test(commandLine) && SERVER_ARGUMENTS.some((pattern) => pattern.test(commandLine));
+  const commandLine = commandLineOf(pid);
+  if (commandLine) return SERVER_ARGUMENTS.some((pattern) => pattern.test(commandLine));
   // A server has no command line while it starts or exits, and a thread of the kernel never has one.
   const flags = procFile(pid, "stat")
     ?.replace(/^.*\) /s, "")
     .split(" ")[6];
   return (Number(flags) & KERNEL_THREAD) === 0;
+}
+
+/** A shell with a server's arguments, as with ZOO_NOEXEC, is that server's parent. A signal would end only the shell. */
+export function isShell(pid: number): boolean {
+  return /^(\S*\/)?(ba|da)?sh /.test(commandLineOf(pid) ?? "");
+}
+
+function commandLineOf(pid: number): string | undefined {
+  return (procFile(pid, "cmdline") ?? commandLineByPs(pid))?.replaceAll("\0", " ").trim();
 }
 
 function commandLineByPs(pid: number): string | undefined {

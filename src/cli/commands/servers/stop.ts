@@ -3,7 +3,14 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { ConfigError } from "../../../config/config-error.ts";
 import { respondingHolderOf } from "../../../storage/directory/directory-lock.ts";
 import { fileProblem } from "../../installation/file-problems.ts";
-import { isAlive, isZooKeeper, pidFileOf, readPid, removePidFile } from "../../installation/pid-file.ts";
+import {
+  isAlive,
+  isShell,
+  isZooKeeper,
+  pidFileOf,
+  readPid,
+  removePidFile,
+} from "../../installation/pid-file.ts";
 import {
   type DirectoryHolder,
   runningServerOf,
@@ -50,6 +57,10 @@ export const stop: ServerVerb = async ({ environment, output }) => {
       output.err(unknownServerWarning(error));
       return 0;
     }
+  } else if (isShell(pid)) {
+    return failed(
+      `process ${pid} is a shell that runs the server. Put the server's own pid into ${pidFile}\n`,
+    );
   } else {
     try {
       process.kill(pid, "SIGTERM");

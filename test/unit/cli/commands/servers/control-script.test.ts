@@ -224,6 +224,16 @@ describe("stop", () => {
     expect([host.signals, host.children]).toEqual([[], []]);
   });
 
+  test.each([
+    "bash /opt/bin/zkServer.sh start-foreground",
+    "bash /opt/bin/zkServer start-foreground",
+    "/bin/sh -c java QuorumPeerMain zoo.cfg; echo ended",
+  ])("fails for the wrapper %s, and keeps the pid file", async (line) => {
+    const host = withPidOf(line);
+    expect(await host.run("stop")).toMatchObject({ code: 1, err: expect.stringContaining("is a shell") });
+    expect([host.signals, host.pid()]).toEqual([[], `${OLD_PID}`]);
+  });
+
   test("stops a program of any name that holds the data directory", async () => {
     const host = installation({ "data/zookeeper_server.pid": `${process.pid}` });
     await host.lock("data");
@@ -324,9 +334,7 @@ test.each([
   ["node\0/opt/dist/bin/zk-server.js\0stop\0", "S", false],
   ["node\0/opt/dist/bin/menagerie.js\0server\0conf/zoo.cfg\0", "S", true],
   ["node\0/usr/bin/zkServer\0--config\0/etc/zk\0start-foreground\0", "S", true],
-  ["bash\0/opt/bin/zkServer.sh\0start-foreground\0", "S", false],
-  ["bash\0/opt/bin/zkServer\0start-foreground\0", "S", false],
-  ["/bin/sh\0-c\0java QuorumPeerMain zoo.cfg; echo ended\0", "S", false],
+  ["/bin/sh\0/usr/bin/java\0QuorumPeerMain\0zoo.cfg\0", "S", true],
   ["", "S 2 0 0 0 -1 2129984", false],
 ])("%j in state %s is a server: %s", (line, state, expected) => {
   fakeProcesses({ [OLD_PID]: line }, state);
