@@ -33,6 +33,9 @@ async function running(hosts: readonly string[]) {
     rmSync(root, { recursive: true });
   });
   await until("all serve", () => servers.every(({ view }) => view.isServing()), 60_000);
+  // A new member rewrites its zoo.cfg once as it begins to serve, which would undo an edit at that moment.
+  const hasStoredMembers = (host: string): boolean => read(`${host}/zoo.cfg`).includes("dynamicConfigFile");
+  await until("all have stored the members", () => hosts.every(hasStoredMembers), 60_000);
   const variables = {
     PATH,
     ...Object.fromEntries(
