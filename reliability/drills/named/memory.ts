@@ -101,7 +101,8 @@ export const DRILLS: readonly Drill[] = [
         using stuck = new StuckReaders();
         const paths = Array.from({ length: STUCK_READERS }, (_, n) => `/stuck/${n}`);
         await Promise.all(paths.map((path) => stuck.add(server.host, server.ports.client, path)));
-        stuck.request("/large", 40);
+        // A newer Linux grows the receive buffer of a client that does not read, and that takes over 1 MB of these.
+        stuck.request("/large", 80);
         let longestMs = 0;
         for (const endMs = performance.now() + 15_000; performance.now() < endMs; await op.wait(100)) {
           const beganMs = performance.now();
