@@ -83,7 +83,7 @@ export const BUGS_OF_DISKS: readonly KnownBug[] = [
     name: "session-missing-in-snapshot",
     source: "ZOOKEEPER-3144",
     detectedBy: ["same-trees"],
-    seed: 20,
+    seed: 14,
     mutate: sessionMissingInSnapshot,
   },
   {
@@ -97,7 +97,7 @@ export const BUGS_OF_DISKS: readonly KnownBug[] = [
     name: "replay-skips-what-is-there",
     source: "ZOOKEEPER-3125, -3249",
     detectedBy: ["digest", "same-trees"],
-    seed: 10,
+    seed: 20,
     patch: replaySkipsWhatIsThere,
   },
 ];

@@ -69,7 +69,7 @@ export const BUGS_OF_FEATURES: readonly KnownBug[] = [
     ),
   },
   { ...OF_REPAIR, name: "damaged-server-votes", seed: 3, mutate: votesWithNothing },
-  { ...OF_REPAIR, name: "damaged-server-counts", seed: 149, mutate: countsWithNothing },
+  { ...OF_REPAIR, name: "damaged-server-counts", seed: 57, mutate: countsWithNothing },
   {
     ...OF_REPAIR,
     name: "repair-drops-the-tail",
@@ -86,7 +86,7 @@ export const BUGS_OF_FEATURES: readonly KnownBug[] = [
   {
     ...OF_REPAIR,
     name: "damaged-files-deleted",
-    seed: 10,
+    seed: 9,
     patch: replacing(
       SetAside.prototype,
       "move",

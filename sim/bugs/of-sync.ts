@@ -89,14 +89,14 @@ export const BUGS_OF_SYNC: readonly KnownBug[] = [
     name: "trunc-keeps-later-epoch",
     source: "F65",
     detectedBy: UNCUT,
-    seed: 57,
+    seed: 36,
     mutate: truncKeepsLaterEpoch,
   },
   {
     name: "interrupted-trunc-keeps-memory",
     source: "ZOOKEEPER-5094, F26",
     detectedBy: ["votes", "ack-epoch"],
-    seed: 1,
+    seed: 2,
     mutate: interruptedTruncKeepsMemory,
   },
 ];
