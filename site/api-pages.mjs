@@ -8,11 +8,9 @@ import { API, PAGES, ROOT } from "./paths.mjs";
 const { paths } = JSON.parse(readFileSync(join(ROOT, "tsconfig.json"), "utf8")).compilerOptions;
 
 /** The entry points, as users import them, with the folder that has their source and their API pages. */
-export const ENTRY_POINTS = Object.entries(paths).map(([name, [file]]) => ({
-  name,
-  file,
-  folder: file.split("/").at(-2),
-}));
+export const ENTRY_POINTS = Object.entries(paths)
+  .filter(([, [file]]) => file.startsWith("./src/"))
+  .map(([name, [file]]) => ({ name, file, folder: file.split("/").at(-2) }));
 
 export async function writeApiPages() {
   const app = await Application.bootstrapWithPlugins({
