@@ -1,9 +1,9 @@
-import { fstatSync } from "node:fs";
 import { PROGRAM } from "./definitions/index.ts";
 import { runCommandLine } from "./frame/run-command-line.ts";
 import { processOutput } from "./print/output.ts";
 import { endOnSignalsAsProcessOne, stopSignals } from "./process/end-on-signal.ts";
 import { guardMemory } from "./process/memory-guard.ts";
+import { statStream } from "./process/stat-stream.ts";
 
 endOnSignalsAsProcessOne();
 guardMemory(process.argv.slice(2));
@@ -21,6 +21,6 @@ process.exit(
     output: processOutput,
     prompt: async () => (await import("./frame/terminal-prompt.ts")).terminalPrompt(),
     readInput: async () => (await import("node:stream/consumers")).buffer(process.stdin),
-    isInputRedirected: () => process.stderr.isTTY && !fstatSync(0).isCharacterDevice(),
+    isInputRedirected: () => process.stderr.isTTY && statStream(0)?.isCharacterDevice() === false,
   }),
 );

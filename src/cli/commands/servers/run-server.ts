@@ -1,4 +1,3 @@
-import { fstatSync } from "node:fs";
 import { performance } from "../../../base/real-time.ts";
 import type { Config } from "../../../config/config.ts";
 import { ConfigError } from "../../../config/config-error.ts";
@@ -23,6 +22,7 @@ import { watchParent } from "../../process/parent-watch.ts";
 import { pinCode } from "../../process/pin-code.ts";
 import { privateTmpWarning } from "../../process/private-tmp.ts";
 import { announceReady } from "../../process/readiness.ts";
+import { statStream } from "../../process/stat-stream.ts";
 import { SystemdNotifier } from "../../process/systemd-notifier.ts";
 import { tuneV8 } from "../../process/v8-flags.ts";
 import { SERVER_MAIN } from "./server-command.ts";
@@ -86,7 +86,9 @@ export async function serve(
   const serverId =
     config.files.serverId === 0 && !config.ensemble.isDistributed ? null : config.files.serverId;
   const rotation = outFileRotation(process.env, (err) => log.warn({ err }, "cannot rotate this log"));
-  const logOutput = fstatSync(1).isFile() ? new FileLogOutput(1, rotation) : new LogOutput(standardStream(1));
+  const logOutput = statStream(1)?.isFile()
+    ? new FileLogOutput(1, rotation)
+    : new LogOutput(standardStream(1));
   const write = (line: string): void => logOutput.write(line);
   const processLog: ProcessLog = new ProcessLog({ level, format, serverId, write });
   const { log } = processLog;
