@@ -24,7 +24,7 @@ beforeAll(() => {
   const checkout = join(home, "checkout");
   for (const name of ["dist", "scripts"])
     cpSync(join(REPOSITORY, name), join(checkout, name), { recursive: true });
-  symlinkSync(join(REPOSITORY, "node_modules"), join(checkout, "node_modules"));
+  for (const name of ["node_modules", "dev-tools"]) symlinkSync(join(REPOSITORY, name), join(checkout, name));
   writeFileSync(join(checkout, "dist/bin/test-worker.js"), WORKER);
   execFileSync(process.execPath, [join(checkout, "scripts/executable.mjs"), join(home, "bin/menagerie")], {
     stdio: "pipe",
