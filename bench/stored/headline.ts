@@ -11,8 +11,8 @@ const ROWS = [
   ["Production workload: operations per second", "production", "rate"],
   ["Production workload: memory of one server", "production", "RSS"],
   ["Time to connect 3,000 TLS sessions after a start", "first-minute", "all sessions are connected"],
-  ["p99 of their writes at 2,000 requests a second", "serving", metricsAt(2000).p99.name],
-  ["p99 of their writes at 4,000 requests a second", "serving", metricsAt(4000).p99.name],
+  ["p99 of their writes once warm, at 2,000 requests a second", "serving", metricsAt(2000).p99.name],
+  ["p99 of their writes once warm, at 4,000 requests a second", "serving", metricsAt(4000).p99.name],
 ] as const;
 
 /** Renders the README's comparison with Apache. A row whose result is not stored is omitted. */
