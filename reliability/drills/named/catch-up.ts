@@ -90,7 +90,7 @@ export const DRILLS: readonly Drill[] = [
     async run(op) {
       const [slow] = (await op.followers()) as [number];
       const sessions = await op.openSessions(3, 40_000, slow);
-      op.hazards.slowLink(await op.leader(), slow, 3 * MB);
+      for (const id of op.ids) if (id !== slow) op.hazards.slowLink(id, slow, 3 * MB);
       const lagMs = await op.load.timeLag(op.server(slow), async () => {
         const values = await writeValues(op, 90 * MB);
         op.expect(await values.areOn(op.server(slow), "sample"), "it has the acknowledged values");

@@ -58,7 +58,8 @@ class Maintenance {
     const op = this.#op;
     const [slow] = (await op.followers()) as [number];
     op.note(`slow link to ${slow}`);
-    op.hazards.slowLink(await op.leader(), slow, SLOW_BYTES_PER_S);
+    // The large writes can cost Apache its leader, and the next one must not have a fast link.
+    for (const id of op.ids) if (id !== slow) op.hazards.slowLink(id, slow, SLOW_BYTES_PER_S);
     const lagMs = await op.load.timeLag(op.server(slow), async () => {
       await this.#write(MISSED_BYTES);
       await this.#verify(slow, "catching up over a slow link");
