@@ -1,4 +1,5 @@
 // Faults of roles, load and settings. Importing this file starts its ensembles for the test file.
+
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, expect, onTestFinished, vi } from "vitest";
@@ -21,6 +22,7 @@ import { createSampler } from "../../../src/tools/top/sampler.ts";
 import { WireClient } from "../../support/clients/wire-client.ts";
 import { range } from "../../support/data/storage.ts";
 import { directories, expectedBy, idsOf } from "../../support/doctor/helpers.ts";
+import { expectFormattedValues } from "../../support/formatted-values.ts";
 import { TestCa } from "../../support/security/test-ca.ts";
 import { startInProcessServer, stopInProcessServers } from "../../support/servers/test-server.ts";
 import { until } from "../../support/until.ts";
@@ -486,7 +488,7 @@ export const MEMBER_FAULTS: Row[] = Object.entries({ ...REAL, ...EDITED, ...CONF
     const provoke = async (): Promise<Incident> => {
       let examination = await fault();
       expect(idsOf(examination, ...UNAVOIDABLE.filter((id) => id !== title))).toEqual(expectedBy(title));
-      expect(JSON.stringify(examination)).not.toMatch(/undefined|NaN|\[object/);
+      expectFormattedValues(examination);
       // Connections are listed only every ten seconds.
       let polled = await pollers.after(id === "host-near-connection-limit" ? 10_000 : 1000);
       return {

@@ -11,7 +11,6 @@ export function directories(): () => string {
   afterAll(() => rmSync(root, { recursive: true, force: true }));
   let count = 0;
   return () => {
-    // Findings quote their paths, and tests reject "NaN" in them, which a random name can contain.
     const directory = join(root, `case-${count++}`);
     mkdirSync(directory, { mode: 0o700 });
     return directory;

@@ -17,6 +17,7 @@ import { FEED_LIMITS } from "../../../../src/server/feed/limits.ts";
 import { EVENTS_PER_KIND_MAX, Timeline } from "../../../../src/server/observability/timeline.ts";
 import { SILENT_LOG } from "../../../../src/server/start-server.ts";
 import { ManualPorts } from "../../../support/core/manual-ports.ts";
+import { expectFormattedValues } from "../../../support/formatted-values.ts";
 import { RecordedLog } from "../../../support/servers/test-server.ts";
 import { servingCluster, write } from "../../../support/zab/cluster-fixtures.ts";
 
@@ -166,7 +167,8 @@ describe("the settings", () => {
       "autopurge.snapRetainCount": { value: "3" },
       "ssl.keyStore.password": { value: "***" },
     });
-    expect(JSON.stringify(settings)).not.toMatch(/s3cr3t|\[object|NaN|undefined/);
+    expectFormattedValues(settings);
+    expect(JSON.stringify(settings)).not.toContain("s3cr3t");
   });
 
   test("include the committed membership", () => {

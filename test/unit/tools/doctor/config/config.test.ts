@@ -9,6 +9,7 @@ import { readCertificates } from "../../../../../src/tools/doctor/config/read-ce
 import { SERVER_ADDRESSES } from "../../../../../src/transport/sockets/address-cache.ts";
 import { range } from "../../../../support/data/storage.ts";
 import { directories, expectedBy, idsOf, machineWith, untested } from "../../../../support/doctor/helpers.ts";
+import { expectFormattedValues } from "../../../../support/formatted-values.ts";
 import { SAVED } from "../../../../support/repository/saved-text.ts";
 import {
   type Built,
@@ -214,7 +215,8 @@ describe("the doctor on a zoo.cfg", () => {
     const examination = await fixture.examine(typeof fault === "function" ? fault(fixture) : fault);
     const unavoidable = ["data-in-tmp", "quorum-unauthenticated"].filter((id) => id !== title);
     expect(idsOf(examination, ...unavoidable)).toEqual(expectedBy(title));
-    expect(JSON.stringify(examination)).not.toMatch(/undefined|NaN|hunter2|wCq26/);
+    expectFormattedValues(examination);
+    expect(JSON.stringify(examination)).not.toMatch(/hunter2|wCq26/);
   });
 
   it("only warns of an expired certificate with one usage that is itself in the trust store", async () => {

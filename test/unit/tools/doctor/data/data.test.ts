@@ -22,6 +22,7 @@ import { logBytes, range } from "../../../../support/data/storage.ts";
 import { apply, createBody, OPEN, setAclBody, ttlBody } from "../../../../support/data/tree.ts";
 import { DataFixture } from "../../../../support/doctor/data-fixture.ts";
 import { directories, expectedBy, idsOf, machineWith, untested } from "../../../../support/doctor/helpers.ts";
+import { expectFormattedValues } from "../../../../support/formatted-values.ts";
 
 type Faults = Record<string, (fixture: DataFixture) => unknown>;
 
@@ -138,7 +139,8 @@ describe("the doctor on a data directory", () => {
     const before = fixture.fingerprint();
     const examination = await fixture.examine();
     expect(idsOf(examination)).toEqual(expectedBy(title));
-    expect(JSON.stringify(examination)).not.toMatch(/undefined|NaN|\[object|hunter2/);
+    expectFormattedValues(examination);
+    expect(JSON.stringify(examination)).not.toContain("hunter2");
     expect(fixture.fingerprint()).toEqual(before);
   });
 
