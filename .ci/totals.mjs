@@ -1,5 +1,10 @@
 import { existsSync, readFileSync } from "node:fs";
 
+const MESSAGE_CHARS = 200;
+
+/** A CI service may keep only the end of the output, so the list of failures has the start of each message. */
+const firstLine = (messages) => (messages?.[0] ?? "no message").split("\n")[0].slice(0, MESSAGE_CHARS);
+
 /**
  * The counts in one vitest JSON report. A file that failed to load has no failed test, so it counts as one failure. So
  * does a missing or unreadable report.
@@ -19,7 +24,7 @@ export function totalsOf(file) {
       if (test.status === "passed") totals.passed++;
       else if (test.status === "failed") {
         failedHere++;
-        totals.reasons.push(`${suite.name}: ${test.fullName}`);
+        totals.reasons.push(`${suite.name}: ${test.fullName}: ${firstLine(test.failureMessages)}`);
       } else totals.skipped++;
     }
     if (suite.status === "failed" && failedHere === 0) {

@@ -62,6 +62,16 @@ test.each([
   expect(run(runnerWith(step, "check b true"))).toMatchObject({ status: 1, started: ["a", "b"], last });
 });
 
+test("lists a failed test with the first line of its message", () => {
+  const runner = runnerWith(`suite a sh -c 'cp report.json .cache/ci/a.json' sh`);
+  const failure = { status: "failed", fullName: "adds", failureMessages: ["expected 3 to be 2\n    at sum"] };
+  const report = { testResults: [{ name: "sum.test.ts", assertionResults: [failure] }] };
+  writeFileSync(join(runner, "../../report.json"), JSON.stringify(report));
+  expect(run(runner).stdout).toMatch(
+    /\nfailed: sum.test.ts: adds: expected 3 to be 2\n0 passed, 1 failed\n$/,
+  );
+});
+
 test("stops after a failed preparation", () => {
   const runner = runnerWith("prepare a false", "check b true");
   expect(run(runner)).toMatchObject({ status: 1, started: ["a"], last: "0 passed, 1 failed" });
