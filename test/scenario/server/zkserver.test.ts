@@ -411,6 +411,18 @@ describe("start-foreground", () => {
     expect(await exited).toBe(0);
   });
 
+  test("serves and logs if standard output has no status, as under Wine", async () => {
+    checkout.write(
+      "run/no-status.cjs",
+      `const fs = require("node:fs");
+      const { fstatSync } = fs;
+      fs.fstatSync = (descriptor, options) => fstatSync(descriptor === 1 ? 2 ** 30 : descriptor, options);`,
+    );
+    const { output } = launch(`NODE_OPTIONS=--require=${checkout.path("run/no-status.cjs")}`);
+    await output.sees("serving clients");
+    expect(await sendFourLetterWord("127.0.0.1", port, "srvr", 20_000)).toContain("Mode: standalone");
+  });
+
   test.each(["", "1"])("serves until it is stopped (ZOO_NOEXEC=%j)", async (noExec) => {
     const env = { PATH: process.env.PATH ?? "", ZOO_NOEXEC: noExec };
     const server = spawn(checkout.path("bin/zkServer.sh"), ["start-foreground"], { env });
