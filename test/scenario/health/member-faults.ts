@@ -1,5 +1,4 @@
 // Faults of roles, load and settings. Importing this file starts its ensembles for the test file.
-
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, expect, onTestFinished, vi } from "vitest";
