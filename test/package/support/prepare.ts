@@ -25,7 +25,7 @@ declare module "vitest" {
     place: {
       readonly nodes: { readonly oldest: string; readonly newest: string };
       readonly tools: string;
-      /** A clean clone of the working tree, after `npm install`. */
+      /** A clean clone of the working tree, after `npm install`. Files share it, so none may change it. */
       readonly clone: string;
       readonly tarball: string;
     };
