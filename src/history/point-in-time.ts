@@ -5,6 +5,7 @@ import { InvalidQueryError } from "./history-errors.ts";
 /** A point in history: just after a txn, or a time in milliseconds since 1970. */
 export type PointInTime = { readonly zxid: Zxid } | { readonly timeMs: number };
 
+const DAY_MS = 86_400_000;
 const CLOCK = /^([01]?\d|2[0-3]):([0-5]\d)(?::([0-5]\d))?$/;
 const DATE = /^(\d{4}-\d\d-\d\d)(?:[t ](\d?\d:\d\d(?::\d\d(?:[.,]\d+)?)?) ?(z|utc|[+-]\d\d:?\d\d)?)?$/;
 
@@ -26,6 +27,64 @@ export function parsePointInTime(text: string, nowMs: number): PointInTime {
   );
 }
 
+/** How a command has read the time that its user gave. */
+export interface ChosenTime {
+  readonly point: PointInTime;
+  /** Names the instant, for standard error, and has no full stop. A zxid and `now` need no note. */
+  readonly note?: string;
+  /** Whether the text, such as `10m ago`, counts back from the command's own clock. */
+  readonly isRelative: boolean;
+}
+
+/**
+ * Reads the value of a command's flag, such as `--from`, as {@link parsePointInTime} does.
+ *
+ * @throws InvalidQueryError also if the command changes data, and the local time occurs twice
+ */
+export function choosePointInTime(
+  flag: string,
+  text: string,
+  { nowMs, changesData }: { readonly nowMs: number; readonly changesData: boolean },
+): ChosenTime {
+  const point = parsePointInTime(text, nowMs);
+  const word = text.trim().toLowerCase();
+  if ("zxid" in point || word === "now") return { point, isRelative: false };
+  const given = `${flag} ${JSON.stringify(text)}`;
+  const chosen = localTimeText(point.timeMs);
+  const isRelative = timeAgo(word, nowMs) !== undefined;
+  const isLocal = !isRelative && !/:.*(z|utc|[+-]\d\d:?\d\d)$|t[\d:.,]+ \d/.test(word);
+  const secondMs = isLocal ? secondOccurrence(point.timeMs) : undefined;
+  // A time of day always means the past.
+  if (secondMs === undefined || (CLOCK.test(word) && secondMs > nowMs))
+    return { point, isRelative, note: `${given} means ${chosen}` };
+  const second = localTimeText(secondMs);
+  if (!changesData)
+    return { point, isRelative, note: `${given} means ${chosen}. That local time occurs again at ${second}` };
+  throw new InvalidQueryError(
+    `${given} occurs twice in this time zone, because the clocks go back. Add the offset: write ${chosen} or ${second}`,
+  );
+}
+
+/** A time in the local zone, with its offset, in a form that {@link parsePointInTime} accepts. */
+export function localTimeText(timeMs: number): string {
+  const offsetMs = offsetMsAt(timeMs);
+  const text = new Date(timeMs + offsetMs).toISOString();
+  if (offsetMs === 0) return text;
+  const zone = new Date(Math.abs(offsetMs)).toISOString().slice(11, 16);
+  return text.replace("Z", `${offsetMs < 0 ? "-" : "+"}${zone}`);
+}
+
+function offsetMsAt(timeMs: number): number {
+  return -new Date(timeMs).getTimezoneOffset() * 60_000;
+}
+
+/** The later instant with the same local time, if the clocks go back. `Date` always takes the earlier one. */
+function secondOccurrence(timeMs: number): number | undefined {
+  const laterOffsetMs = offsetMsAt(timeMs + DAY_MS);
+  const secondMs = timeMs + offsetMsAt(timeMs) - laterOffsetMs;
+  return secondMs > timeMs && offsetMsAt(secondMs) === laterOffsetMs ? secondMs : undefined;
+}
+
 function timeAgo(word: string, nowMs: number): number | undefined {
   const ms = parseDuration(word.replace(/ ago$/, ""));
   return ms === undefined ? undefined : Math.round(nowMs - ms);
@@ -34,10 +93,11 @@ function timeAgo(word: string, nowMs: number): number | undefined {
 function timeOfDay(word: string, nowMs: number): number | undefined {
   const match = CLOCK.exec(word);
   if (match === null) return undefined;
-  const date = new Date(nowMs);
-  date.setHours(Number(match[1]), Number(match[2]), Number(match[3] ?? 0), 0);
-  if (date.getTime() > nowMs) date.setDate(date.getDate() - 1);
-  return date.getTime();
+  const now = new Date(nowMs);
+  const clock = [Number(match[1]), Number(match[2]), Number(match[3] ?? 0)] as const;
+  const onDay = (day: number) => new Date(now.getFullYear(), now.getMonth(), day, ...clock).getTime();
+  const todayMs = onDay(now.getDate());
+  return todayMs > nowMs ? onDay(now.getDate() - 1) : todayMs;
 }
 
 function dateTime(word: string): number | undefined {
