@@ -20,6 +20,12 @@ export type MemberRole =
   | "unreachable"
   | "unknown";
 
+/** The least and the most by which a server's clock can be ahead of the reader's. */
+export interface ClockOffset {
+  readonly minMs: number;
+  readonly maxMs: number;
+}
+
 /** One server as it describes itself. A field is missing if the server does not report it. */
 export interface MemberStatus {
   readonly name: string;

@@ -1,4 +1,7 @@
-/** Menagerie's own four-letter word. One line of JSON has an {@link AdminLocation} and an {@link EnsembleListing}. */
+/**
+ * Menagerie's own four-letter word. One line of JSON has an {@link AdminLocation}, an {@link EnsembleListing}, and the
+ * server's clock as `timeMs`.
+ */
 export const ADMIN_WORD = "admn";
 
 /** The AdminServer responds here with `{"instance": …}`, without credentials. */

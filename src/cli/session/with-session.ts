@@ -10,6 +10,7 @@ import { plainConsole } from "../print/output.ts";
 import { painter } from "../print/painter.ts";
 import { endBySignal } from "../process/end-on-signal.ts";
 import { jsonLine, type ViewContext, viewOutput } from "../views/view-context.ts";
+import { clockWarning } from "./clock-warning.ts";
 import { CommandConnection, type OpenClient } from "./connection.ts";
 import { guardedClient } from "./guarded-client.ts";
 
@@ -30,6 +31,8 @@ export interface SessionContext extends ViewContext {
    * It is for work that can stop midway. Other commands keep the default, which also ends a blocked process.
    */
   deferTermination(): void;
+  /** Waits for a connection, and prints a warning if this machine's clock is far from the server's. */
+  warnOfClock(): Promise<void>;
 }
 
 /** A command without an output prints no warnings. */
@@ -54,14 +57,17 @@ export async function withConnection<T>(
   };
   await requireUsableTls(all);
   const open: OpenClient = (servers, log) => connectLazily(servers, { ...all, log });
-  const warn = (text: string): void =>
-    output?.err(`${flags.json ? jsonLine({ type: "note", text }) : `Warning: ${printableData(text)}`}\n`);
+  const warn = (text: string): void => output?.err(warningLine(text, flags.json));
   const connection = new CommandConnection(serverOf(flags, variables), open, warn);
   try {
     return await work(connection, all);
   } finally {
     await connection.close();
   }
+}
+
+function warningLine(text: string, isJson: boolean | undefined): string {
+  return `${isJson ? jsonLine({ type: "note", text }) : `Warning: ${printableData(text)}`}\n`;
 }
 
 /** Runs `work` in a session of its own, and prints its result with `--json`. */
@@ -71,7 +77,7 @@ export function withSession(
   options: ConnectOptions = {},
 ): Promise<number> {
   const { flags, variables, output } = invocation;
-  return withConnection(invocation, options, async (connection, { requestBytesMax }) => {
+  return withConnection(invocation, options, async (connection, { requestBytesMax, tls }) => {
     const interrupt = new AbortController();
     const { signal } = interrupt;
     // Ctrl-C closes the session properly. A second one exits the process.
@@ -100,6 +106,11 @@ export function withSession(
       paint: painter(process.stdout.isTTY === true, variables),
       signal,
       deferTermination: () => void process.on("SIGTERM", terminate),
+      async warnOfClock() {
+        await connection.ready(TIMEOUT_MS, undefined, signal);
+        const warning = await clockWarning(connection.client, { tls });
+        if (warning !== undefined) output.err(warningLine(warning, flags.json));
+      },
     };
     try {
       const result = await work(context);

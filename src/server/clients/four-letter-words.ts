@@ -62,7 +62,9 @@ export function fourLetterWords(context: WordsContext): {
           const problems = whitelist.has("mntr")
             ? resources.problems(connection.encryption?.certificate !== undefined)
             : undefined;
-          await write(`${JSON.stringify({ ...adminEndpoint.location, ...listingOf(context), problems })}\n`);
+          const timeMs = ports.clock.now().wallMs;
+          const report = { ...adminEndpoint.location, ...listingOf(context), problems, timeMs };
+          await write(`${JSON.stringify(report)}\n`);
         } else await runFourLetterWord(word, argument, view, options, write);
       } catch (error) {
         ports.log.error(

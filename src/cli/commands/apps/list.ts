@@ -93,7 +93,8 @@ async function search(root: string, invocation: Invocation<AppsFlags>): Promise<
   let coverage: Coverage | undefined;
   await withSession(
     invocation,
-    async ({ client, signal }) => {
+    async ({ client, signal, warnOfClock }) => {
+      await warnOfClock();
       for await (const step of searchApplications(client, root, { ...options, signal })) {
         for (const application of step.applications) found.push(application);
         coverage = step.coverage;

@@ -11,6 +11,7 @@ import { connectOptionsOf, requireUsableTls, serverOf } from "../../frame/connec
 import type { Invocation } from "../../frame/definition.ts";
 import type { SessionFlags } from "../../frame/flags.ts";
 import { addressesOf } from "../../frame/members.ts";
+import { clockWarning } from "../../session/clock-warning.ts";
 
 const TIMEOUT_MS = 15_000;
 const MEMBER_TIMEOUT_MS = 5_000;
@@ -21,6 +22,8 @@ export interface MemberSessions {
   readonly clients: readonly Client[];
   /** A sentence for each member that does not enforce rules, or could not be asked. */
   readonly warnings: readonly string[];
+  /** Resolves with a warning if this machine's clock is far from the servers'. */
+  clockWarning(): Promise<string | undefined>;
 }
 
 /** Runs `work` with sessions on all members that can be found from `--server`. @throws CliError, ActionError */
@@ -70,7 +73,8 @@ export async function withMemberSessions(
           "enforces the rules whenever it serves, but an Apache or older one does not.",
       );
     }
-    return await work({ clients: [...clients.values()], warnings });
+    const all = [...clients.values()];
+    return await work({ clients: all, warnings, clockWarning: () => clockWarning(all[0]!, options) });
   } finally {
     await Promise.all(opened.map((client) => client.close()));
   }

@@ -55,7 +55,9 @@ export function add(invocation: RuleInvocation): Promise<number> {
       expires: flags.expires === undefined ? undefined : Math.round(wallMs() + flags.expires * 1000),
       comment: flags.comment,
     });
-    return added(sessions, id);
+    const result = await added(sessions, id);
+    const warning = flags.expires === undefined ? undefined : await sessions.clockWarning();
+    return warning === undefined ? result : { ...result, warnings: [warning, ...(result.warnings ?? [])] };
   });
 }
 

@@ -77,11 +77,12 @@ export async function find(invocation: Invocation<FindFlags>): Promise<number> {
       { undated },
     );
   };
-  return search(invocation, (path, context) =>
-    flags.delete
+  return search(invocation, async (path, context) => {
+    if (flags.olderThan || flags.newerThan) await context.warnOfClock();
+    return flags.delete
       ? deleteFound(path, criteria, flags, { ...context, onUndated, prompt })
-      : showFound(path, criteria, { ...context, onUndated }),
-  );
+      : showFound(path, criteria, { ...context, onUndated });
+  });
 }
 
 /** An empty result would look like a finding about the tree. */

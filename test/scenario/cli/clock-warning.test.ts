@@ -1,0 +1,48 @@
+// A command that turns a duration into a time with its own clock warns if the server's clock is far from it.
+import { describe, expect, onTestFinished, test } from "vitest";
+import { startFrontEnds } from "../../support/cli/front-ends.ts";
+
+const HOUR_MS = 3_600_000;
+
+async function serverAhead(offsetMs: number) {
+  const clock = { now: () => ({ elapsedMs: performance.now(), wallMs: Date.now() + offsetMs }) };
+  const at = await startFrontEnds({}, { clock });
+  onTestFinished(at.close);
+  await at.zk.create("/a/b", { parents: true });
+  return at;
+}
+
+describe.each([
+  "find /a --older-than 12h",
+  "find /a --older-than 12h --delete --yes",
+  "find /a --newer-than 12h",
+  "apps /a",
+  "rule add --report-only --expires 30d address 192.0.2.1 block",
+])("%s", (line) => {
+  test.each([
+    [-24.5 * HOUR_MS, "24 h ahead of"],
+    [3.5 * HOUR_MS, "3 h behind"],
+  ])("warns if the server's clock is off by %d ms", async (offsetMs, difference) => {
+    const at = await serverAhead(offsetMs);
+    const { code, err } = await at.menagerie(...line.split(" "));
+    expect(err).toContain(`Warning: This machine's clock is ${difference} that of ${at.address}.`);
+    expect(code).toBe(0);
+  });
+
+  test("does not warn of a few seconds", async () => {
+    const { code, err } = await (await serverAhead(4000)).menagerie(...line.split(" "));
+    expect(err).not.toContain("clock");
+    expect(code).toBe(0);
+  });
+});
+
+test("with --json the warning is a note, and a search without an age has none", async () => {
+  const at = await serverAhead(HOUR_MS);
+  const { err } = await at.menagerie("find", "/a", "--older-than", "1h", "--json");
+  const notes = err.trim().split("\n");
+  expect(notes.map((line) => JSON.parse(line))).toContainEqual({
+    type: "note",
+    text: expect.stringContaining("clock"),
+  });
+  expect((await at.menagerie("find", "/a")).err).not.toContain("clock");
+});
