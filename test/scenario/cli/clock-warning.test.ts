@@ -9,6 +9,11 @@ async function serverAhead(offsetMs: number) {
   const at = await startFrontEnds({}, { clock });
   onTestFinished(at.close);
   await at.zk.create("/a/b", { parents: true });
+  // Only an administrator may add a rule.
+  await at.zk.setAcl("/", [
+    { perms: 31, id: { scheme: "world", id: "anyone" } },
+    { perms: 31, id: { scheme: "auth", id: "" } },
+  ]);
   return at;
 }
 
@@ -17,7 +22,7 @@ describe.each([
   "find /a --older-than 12h --delete --yes",
   "find /a --newer-than 12h",
   "apps /a",
-  "rule add --report-only --expires 30d address 192.0.2.1 block",
+  "rule add --report-only --expires 30d address 192.0.2.1 block --auth ann:s3cr3t",
 ])("%s", (line) => {
   test.each([
     [-24.5 * HOUR_MS, "24 h ahead of"],
