@@ -87,6 +87,12 @@ export class VoteScreen {
   admits(input: NotificationReceived, vote: ElectionVote, message: RepairMessage | undefined): boolean {
     const { machine, step } = this.#context;
     const { from } = input;
+    // An empty notification (`encodeAbstention`) has no history. If it were recorded, its sender would pass for Apache,
+    // which gets no deadline as a successor.
+    if (message === undefined && vote.state === "observing" && vote.leader === from) {
+      step(input);
+      return false;
+    }
     const isLooking = vote.state === "looking";
     const history = this.#historyIn(from, vote, message);
     const sender: Sender = { vote, history, lookingTicks: isLooking ? VOTE_TICKS : 0 };
@@ -106,14 +112,17 @@ export class VoteScreen {
     return true;
   }
 
-  /** This member may already support a candidate that a new claim excludes. */
+  /**
+   * This member may already support a candidate that a new claim excludes. It votes again only once for each such vote:
+   * under steady writes every reply brings a higher claim, and an absent member's old vote is never replaced.
+   */
   #withdrawSupport(claim: Claim, before: Claim | undefined): void {
     const { step } = this.#context;
     if (claim.zxid === before?.zxid && claim.epoch === before.epoch) return;
     if (claim.epoch === undefined) step({ kind: "candidateRequired", zxid: claim.zxid });
     else
       for (const { held, vote } of this.#senders.values())
-        if (held === undefined && this.#excludes(claim, vote))
+        if (held === undefined && this.#excludes(claim, vote) && !(before && this.#excludes(before, vote)))
           step({ kind: "revote", ifSupporting: vote.leader });
   }
 

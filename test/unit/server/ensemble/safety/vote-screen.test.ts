@@ -1,5 +1,9 @@
 import { expect, test, vi } from "vitest";
-import { decodeNotification, encodeNotification } from "../../../../../src/core/election/notification.ts";
+import {
+  decodeNotification,
+  encodeAbstention,
+  encodeNotification,
+} from "../../../../../src/core/election/notification.ts";
 import { beats, type Candidate } from "../../../../../src/core/election/vote.ts";
 import type { History } from "../../../../../src/core/zab/lineage/lineage.ts";
 import { writeHistory } from "../../../../../src/core/zab/lineage/lineage-codec.ts";
@@ -330,4 +334,21 @@ test.each([
   admits(2, UNUSED, { leader: 1 });
   admits(2, UNUSED, { electionEpoch });
   expect(step.mock.calls.flat().filter(({ ifSupporting }) => ifSupporting === 1)).toEqual(expected);
+});
+
+test("an empty notification does not make its sender pass for Apache", () => {
+  const { screen, admits, lineage } = electing(OURS);
+  admits(2, OURS);
+  const payload = encodeAbstention(2);
+  screen.admits({ kind: "notification", from: 2, payload }, decodeNotification(payload), undefined);
+  expect(lineage.announced.get(2)).toMatchObject({ lineage: OURS.lineage });
+  expect(lineage.announced.get(2)!.isGuessed).not.toBe(true);
+});
+
+test("an old vote that a growing claim excludes restarts the search only once", () => {
+  const { screen, admits, step } = electing(OURS);
+  admits(2, OURS, { leader: 1 });
+  screen.release();
+  for (const txns of [20, 30, 40]) admits(3, founded(1, txns), { state: "leading" });
+  expect(step.mock.calls.flat().filter(({ kind }) => kind === "revote")).toHaveLength(1);
 });
