@@ -48,7 +48,7 @@ export class ScriptedCluster {
   readonly network: VirtualNetwork;
   /** The servers are initially stopped. */
   readonly members: readonly VirtualMember[];
-  /** Called after each input to any member, unless a bug is planted. */
+  /** Called after each input to any member. */
   onStep: ((input: PeerInput) => void) | undefined;
   #clients = 0;
 
@@ -62,7 +62,8 @@ export class ScriptedCluster {
     const unhook = hookPeers({
       hasPlantedBug: options.bug !== undefined,
       stepped(input) {
-        cluster.world.checkLeases(options.hasSeveralEnsembles ? [] : cluster.members);
+        if (options.bug === undefined)
+          cluster.world.checkLeases(options.hasSeveralEnsembles ? [] : cluster.members);
         cluster.onStep?.(input);
       },
       created(peer) {

@@ -5,8 +5,11 @@ export const CHANGES = ["election", "sync", "transfer", "epoch"] as const;
  * the old leader returns with an empty disk.
  */
 export const STARTS = ["equal", "lagging", "emptied", "one-holder"] as const;
-/** `restart` and `empty` are followed by a start. The others last until the majority has served. */
-export const FAULTS = ["kill", "freeze", "restart", "empty", "cut"] as const;
+/**
+ * `restart` and `empty` are followed by a start. The others last until the majority has served. With `block`, a firewall
+ * drops new connections to the member's quorum port.
+ */
+export const FAULTS = ["kill", "freeze", "restart", "empty", "cut", "block"] as const;
 /** When members return after the fault: before a winner's deadline, or while it abstains. */
 export const RETURNS = ["early", "late"] as const;
 const SIZES = ["3", "5+1"] as const;

@@ -5,6 +5,7 @@ import type { PeerInput } from "../../src/core/zab/peer-io.ts";
 import { ScriptedCluster, type ScriptedClusterOptions } from "../damage/scripted-cluster.ts";
 import type { WorkloadClient } from "../run/ensemble-workload.ts";
 import type { VirtualMember } from "../virtual/virtual-member.ts";
+import { QUORUM_PORT } from "../world.ts";
 import { type Scene, type StepCase, sizeOf } from "./cases.ts";
 
 const SAMPLE_TIMING = ["tickTime=2000", "leaderChange.detectionTime=1200", "commitLogCount=500"];
@@ -134,7 +135,8 @@ class StepRun {
     const inject = (): void => {
       const holders = healthy.filter((member) => member !== victim || fault !== "empty");
       const hasLostDisk = fault === "empty" || this.#emptied.size > 0;
-      state = !victim.isOn || (hasLostDisk && !this.#haveAllWrites(holders)) ? "exempt" : "injected";
+      const hasVictim = victim.isOn || fault === "block";
+      state = !hasVictim || (hasLostDisk && !this.#haveAllWrites(holders)) ? "exempt" : "injected";
       if (state === "injected") this.#inject(fault, victim);
     };
     await this.begin(() => ++steps === step && inject());
@@ -142,7 +144,9 @@ class StepRun {
     if (state !== "injected") return { outcome: "exempt" };
 
     // An emptied member that met only a lagging one would elect it, as on Apache, so it starts last.
-    const absent = [...new Set([victim, this.#killed ?? victim])].filter((each) => healthy.includes(each));
+    const absent = [...new Set([victim, this.#killed ?? victim])].filter((each) =>
+      fault === "block" ? !each.isOn : healthy.includes(each),
+    );
     absent.sort((a, b) => Number(this.#emptied.has(a)) - Number(this.#emptied.has(b)));
     for (const [at, member] of absent.entries()) {
       await clock.advance(at === 0 ? RETURN_MS[returns] : START_INTERVAL_MS);
@@ -161,6 +165,7 @@ class StepRun {
     const outageMs = world.nowMs - fromMs;
 
     network.healAll();
+    network.machine(victim.host).filter = undefined;
     victim.resume();
     if (!victim.isOn) victim.start();
     if (!(await cluster.settle(SETTLE_MS))) world.fail("liveness", "not every member serves after the fault");
@@ -171,6 +176,7 @@ class StepRun {
     const { members, network } = this.#cluster;
     if (fault === "freeze") victim.pause();
     else if (fault === "empty") this.#empty(victim);
+    else if (fault === "block") network.machine(victim.host).filter = { port: QUORUM_PORT, action: "drop" };
     else if (fault !== "cut") victim.kill();
     else {
       for (const { host } of members.filter((member) => member !== victim)) {

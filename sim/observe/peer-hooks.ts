@@ -17,7 +17,7 @@ export interface PeerHooks {
   readonly hasPlantedBug?: boolean;
   /** Called when a new state machine is first used. Returns the mutation to apply to it, if any. */
   created(peer: Peer): PeerMutation | undefined;
-  /** Called after each step of any machine, unless a bug is planted. */
+  /** Called after each step of any machine. */
   stepped?(input: PeerInput): void;
 }
 
@@ -56,7 +56,7 @@ function patchPeer(): void {
       for (const injected of mutation.injected?.() ?? []) step.call(this, injected, now);
       for (const each of mutation.step?.(input, this) ?? [input]) step.call(this, each, now);
     }
-    if (current?.hasPlantedBug !== true) current?.stepped?.(input);
+    current?.stepped?.(input);
   };
   Peer.prototype.takeReady = function (this: Peer): PeerReady {
     const ready = takeReady.call(this);

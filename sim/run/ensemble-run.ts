@@ -129,7 +129,7 @@ export async function runEnsemble(options: EnsembleRunOptions): Promise<Ensemble
   const unhooks = [
     hookPeers({
       created: (peer) => run.peerCreated(peer),
-      stepped: () => run.stepped(),
+      stepped: () => options.bug === undefined && run.stepped(),
       hasPlantedBug: options.bug !== undefined,
     }),
     run.walks.hook(),
