@@ -1,3 +1,4 @@
+import { createPrng } from "../../src/base/prng.ts";
 import { TREE_BYTES_MAX } from "../fill-memory.ts";
 import { type Mode, type ModeName, modeOf, modeSettings } from "../modes/mode.ts";
 import { type Shape, type ShapeName, shapeOf } from "../shapes/shape.ts";
@@ -29,8 +30,14 @@ export function planOf(options: PlanOptions): { readonly mode: Mode; readonly sh
   const shape = shapeFor(mode.name, options);
   const settings = modeSettings(mode).filter((line) => !bug?.ignoredSettings?.test(line));
   if (options.hasSnapshotInterval) settings.push(`snapshot.minInterval=${SNAPSHOT_MIN_INTERVAL_MS}`);
+  if (keepsHistory(seed)) settings.push("history.keep=7d");
   if (options.hasMemoryLimit) settings.push(`treeMemoryLimit=${TREE_BYTES_MAX}`);
   return { mode, shape: { ...shape, settings, hasLogDirectory } };
+}
+
+/** In these runs, a learner that the quorum does not need gets the log where the others send it a snapshot. */
+export function keepsHistory(seed: number): boolean {
+  return createPrng(seed * 13 + 1).below(2) === 0;
 }
 
 function shapeFor(mode: ModeName, { seed, servers = 3, shape }: PlanOptions): Shape {

@@ -48,6 +48,12 @@ describe("inspectLog", () => {
     expect(await inspection(7, undefined, limited)).toMatchObject(NOTHING);
   });
 
+  it("counts each txn's overhead towards that limit, even if the files are below it", async () => {
+    const limited = { ...KNOWN, diffBytesMax: 50_000, txnBytes: 10_000 };
+    expect(await inspection(19, undefined, limited)).toMatchObject({ above: 0x1_0000_0001 });
+    expect(await inspection(18, undefined, limited)).toMatchObject(NOTHING);
+  });
+
   it("reports the number of bytes that would have to be read", async () => {
     expect((await inspection(7)).bytes).toBe(sizes("log.5", "log.a", "log.100000001"));
     expect((await inspection(9)).bytes).toBe(sizes("log.a", "log.100000001"));

@@ -1,0 +1,90 @@
+import { expect, test, vi } from "vitest";
+import type { Leader } from "../../../../../src/core/zab/leader/leader.ts";
+import { zk } from "../../../../support/core/core-client.ts";
+import { override } from "../../../../support/override.ts";
+import { servingCluster, write } from "../../../../support/zab/cluster-fixtures.ts";
+import { TICK_MS } from "../../../../support/zab/ensemble-defaults.ts";
+
+const MIB = 1024 * 1024;
+
+/** Server 1 is down, and has missed txns whose log files are larger than the snapshot of leader 3. */
+function withAbsentMember(keepsHistory = true) {
+  const cluster = servingCluster(3, 0, { commitLogCount: 2, ensemble: { keepsHistory } });
+  write(cluster, 3, "/before");
+  cluster.kill(1);
+  write(cluster, 3, "/a", "/b", "/c", "/d");
+  cluster.disks.logBytes = 64 * MIB;
+  const learner = () =>
+    [...((cluster.peer(3).role as Leader | null)?.learners?.values() ?? [])].find(({ sid }) => sid === 1);
+  return { cluster, learner };
+}
+
+/** The DIFF to server 1 has begun, and does not end on this link. */
+function duringLongDiff() {
+  const { cluster, learner } = withAbsentMember();
+  const role = cluster.peer(3).role as Leader;
+  const { logInspected } = role;
+  vi.spyOn(role, "logInspected").mockImplementationOnce((inspection) => {
+    cluster.hold(1, 3);
+    logInspected.call(role, inspection);
+  });
+  cluster.start(1);
+  cluster.until(() => learner()?.phase === "syncing");
+  expect(learner()!.syncMode).toBe("DIFF");
+  return { cluster, learner, link: learner()!.link };
+}
+
+test.each([
+  [true, "DIFF"],
+  [false, "SNAP"],
+])("with history.keep %s, a member that returns beside a serving quorum gets %s", (keepsHistory, mode) => {
+  const { cluster, learner } = withAbsentMember(keepsHistory);
+  cluster.start(1);
+  cluster.until(() => cluster.peer(1).isServing);
+  expect(learner()!.syncMode).toBe(mode);
+});
+
+test("a member that the quorum needs gets a snapshot", () => {
+  const { cluster, learner } = withAbsentMember();
+  cluster.kill(2);
+  cluster.start(1);
+  cluster.until(() => cluster.peer(1).isServing);
+  expect(learner()!.syncMode).toBe("SNAP");
+});
+
+test.each([
+  [4, 16],
+  [1024, 256],
+])("with buffers of %i MiB, the log is limited to %i MiB", (bufferMiB, limitMiB) => {
+  const { cluster } = withAbsentMember();
+  const leader = cluster.peer(3);
+  override(leader.database, { budget: { ...leader.database.budget, bufferBytesMax: bufferMiB * MIB } });
+  const takeReady = vi.spyOn(leader, "takeReady");
+  cluster.start(1);
+  cluster.until(() => cluster.peer(1).isServing);
+  expect(takeReady.mock.results.flatMap(({ value }) => value.inspections)).toMatchObject([
+    { snapshotSizeFactor: 0, diffBytesMax: limitMiB * MIB, txnBytes: 600 },
+  ]);
+});
+
+test("the transfer continues while the other follower responds", () => {
+  const { cluster, learner, link } = duringLongDiff();
+  cluster.advance(4 * TICK_MS);
+  cluster.release();
+  cluster.until(() => cluster.peer(1).isServing);
+  expect(learner()).toMatchObject({ link, syncMode: "DIFF" });
+});
+
+test.each(["kill", "mute"] as const)(
+  "writes resume within three ticks if the other follower fails (%s)",
+  (fault) => {
+    const { cluster, learner, link } = duringLongDiff();
+    const sinceMs = cluster.nowOf(3).elapsedMs;
+    cluster[fault](2);
+    cluster.until(() => learner()?.link !== link);
+    cluster.release();
+    cluster.until(() => cluster.peer(1).isServing);
+    expect(zk.create(cluster.connect(1), "/after")).toBe(0);
+    expect(cluster.nowOf(3).elapsedMs - sinceMs).toBeLessThanOrEqual(3 * TICK_MS);
+  },
+);
