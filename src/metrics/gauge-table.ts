@@ -191,6 +191,10 @@ export const BACKUP_GAUGES = {
     fedBy: "host",
     help: "whole intervals by which the scheduled backup is late (requires backup.to)",
   },
+  backup_recent_holes: {
+    fedBy: "host",
+    help: "holes that have arisen in the backups in the last 24 hours, other than by a restore (requires backup.to)",
+  },
   backup_failures: {
     fedBy: "host",
     help: "scheduled backups that failed since the last success (requires backup.to)",

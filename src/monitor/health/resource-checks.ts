@@ -134,6 +134,16 @@ export const RESOURCE_CHECKS: readonly Check<ResourceFacts>[] = [
       count >= 2 && `The scheduled backup is ${count} intervals late.`,
   },
   {
+    id: "backup-hole",
+    level: "warning",
+    when: "A hole has arisen in the scheduled backups in the last 24 hours, other than by a restore.",
+    meaning:
+      "No point in time within the hole can be restored. The log of the backup's source did not reach the previous backup, or that is damaged.",
+    fix: "menagerie backup list shows the period. Keep logs for longer than backup.interval, for example with history.keep. The warning ends by itself.",
+    find: ({ numbers: { backup_recent_holes: count = 0 } }) =>
+      count > 0 && `The backups have a hole. New holes in the last 24 hours: ${count}.`,
+  },
+  {
     id: "server-disk-nearly-full",
     level: "warning",
     when: "A data directory of a Menagerie server has less than 20 % and less than 10 GiB of free space, including what the server can delete.",

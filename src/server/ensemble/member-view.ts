@@ -119,6 +119,11 @@ export class MemberView implements QuorumStatus {
     return false;
   }
 
+  /** How many snapshots this process has begun to send to learners. */
+  get sentSnapshots(): number {
+    return this.#deps.peer.peerStats.counters.snap_count;
+  }
+
   get quorumAddress(): MemberAddresses {
     return everywhere(this.#own === undefined ? [] : quorumAddresses(this.#own));
   }

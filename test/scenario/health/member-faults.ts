@@ -416,6 +416,7 @@ const EDITED: Faults = {
   "revocation-list-expiring": withGauges({ revocation_list_expiry_time: IN_29_DAYS }),
   "client-certificate-expiring": withGauges({ client_certificate_expiry_time: IN_29_DAYS }),
   "backup-failing": withGauges({ backup_failures: 1 }),
+  "backup-hole": withGauges({ backup_recent_holes: 1 }),
   "backup-overdue": withGauges({ backup_missed_intervals: 2 }),
   "quota-nearly-used": withGauges({
     app_quota_count_limit_per_namespace: 100,

@@ -102,6 +102,7 @@ test.each<[string, string, number, Record<string, number>?]>([
   ["connections-waiting", "recent_connection_wait_ms", 2000],
   ["sequence-near-overflow", "high_sequence_counter", 2e9],
   ["backup-failing", "backup_failures", 0],
+  ["backup-hole", "backup_recent_holes", 0],
   ["sessions-expiring", "stale_sessions_expired", 1],
   ["watches-leaking", "watch_count", 100_000],
   ["watches-leaking", "watch_count", 600_000, { znode_count: 1000, num_alive_connections: 300 }],
