@@ -15,7 +15,7 @@ import { undo } from "./undo.ts";
 import { type HistoryCommandName, misuse, requireValue } from "./usage.ts";
 
 const NO_ORIGIN =
-  "Note: The user and address of some sessions are unknown. The server that serves a client records them if it has history.recordClients=true.";
+  "Note: The user and address of some sessions are unknown. Only the server that served a client knows them. It may be unreachable, have been removed, have lost its disk, or lack history.recordClients=true.";
 
 /** Runs a historical command, for both the shell and `menagerie`. @throws what `cliErrorOf` can word */
 export async function runHistorical(
