@@ -46,11 +46,14 @@ export class ActorJournal {
     if (size >= FILE_BYTES) this.#current = undefined;
   }
 
-  /** Deletes the files that only concern txns before `oldest`. */
-  async prune(oldest: Zxid): Promise<void> {
+  /** Deletes the files that only concern txns before `oldest`, except for the newest that fit into `sparedBytes`. */
+  async prune(oldest: Zxid, sparedBytes = 0): Promise<void> {
     const files = await this.#files();
-    for (const { name } of files.slice(0, files.length - filesFrom(files, oldest).length)) {
-      await this.#disk.remove(pathIn(this.#directory, name));
+    let bytes = 0;
+    for (const { name } of files.slice(0, files.length - filesFrom(files, oldest).length).reverse()) {
+      const path = pathIn(this.#directory, name);
+      bytes += (await this.#disk.size(path)) ?? 0;
+      if (bytes >= sparedBytes) await this.#disk.remove(path);
     }
   }
 

@@ -1,10 +1,13 @@
 import { ActorJournal } from "../../history/actor-journal.ts";
 import type { HistoryReader } from "../../history/history-reader.ts";
 import { nextZxid, type Zxid } from "../../protocol/zxid.ts";
-import { logNames } from "../../storage/directory/file-names.ts";
+import { logNames, snapshotNames } from "../../storage/directory/file-names.ts";
 import { diskFor } from "../disk/optional-disks.ts";
 import type { HistoryContext } from "./history-context.ts";
 import { WorkShare } from "./work-share.ts";
+
+/** Limits the journal of a member that receives snapshots so often that it never purges. */
+const SPARED_JOURNAL_BYTES = 256 * 1024 * 1024;
 
 /** Writes the files in the directory `history`, away from the path of requests. */
 export class HistoryMaintenance {
@@ -61,7 +64,13 @@ export class HistoryMaintenance {
   async #index(): Promise<void> {
     const { ports, storage } = this.#context;
     await this.#reader.index.update((work) => this.#share.run(work));
-    const [oldest] = logNames(await diskFor(ports, "history").list(storage.directory.logDir));
-    if (oldest !== undefined) await this.journal.prune(oldest.zxid);
+    const disk = diskFor(ports, "history");
+    const [log] = logNames(await disk.list(storage.directory.logDir));
+    const snapshot = snapshotNames(await disk.list(storage.directory.snapDir)).at(-1);
+    if (log === undefined) return;
+    // A purge keeps the log that leads up to the oldest snapshot. Without that log, the snapshot came from the leader,
+    // and the other members still have the earlier txns, whose authors only this member knows.
+    const isPurged = snapshot === undefined || log.zxid <= snapshot.zxid;
+    await this.journal.prune(log.zxid, isPurged ? 0 : SPARED_JOURNAL_BYTES);
   }
 }

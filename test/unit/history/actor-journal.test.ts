@@ -59,6 +59,13 @@ test("one lookup finds each txn in its own file", async () => {
   expect(users).toEqual(["9", "9", "16", "256", "16"]);
 });
 
+test("pruning spares the newest files of purged txns, up to a size", async () => {
+  const { disk, journal } = start();
+  for (const zxid of [1, 2, 3, 4]) await start(disk).append(zxid, "a");
+  await journal.prune(zx(4), 2.5 * disk.get(FILE)!.length);
+  expect((await disk.list("/d/history")).sort()).toEqual(["sessions.2", "sessions.3", "sessions.4"]);
+});
+
 test("a session has all its users and addresses, and its latest name", () => {
   const actors = new Actors();
   actors.read(`${lineOf("a")}\tclient=old`);

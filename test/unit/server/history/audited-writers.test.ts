@@ -3,6 +3,7 @@ import type { AuditEvent } from "../../../../src/core/machine-event.ts";
 import { HistoryMaintenance } from "../../../../src/server/history/history-maintenance.ts";
 import { HistoryService } from "../../../../src/server/history/history-service.ts";
 import { AuditLog } from "../../../../src/server/logging/audit-log.ts";
+import { newDisk } from "../../../support/data/storage.ts";
 import { session } from "../../../support/data/tree.ts";
 import { override } from "../../../support/override.ts";
 import { auditEvent, serverParts } from "../../../support/servers/server-parts.ts";
@@ -34,4 +35,19 @@ test("writers are saved under the first txn after the previous save, even if tha
   });
   await Promise.all([1, 2, 3].map(() => maintenance.saveWriters()));
   expect(append.mock.calls.map(([, from]) => from)).toEqual([6, 11, 21]);
+});
+
+test.each([
+  ["a purge", ["log.8", "snapshot.9"], ["sessions.5", "sessions.c"]],
+  ["the leader's snapshot", ["snapshot.9", "log.a"], ["sessions.1", "sessions.5", "sessions.c"]],
+])("after %s, the files %j keep the authors in %j", async (_, names, expected) => {
+  const disk = newDisk();
+  const directory = { snapDir: "/d", logDir: "/d" };
+  for (const name of [...names, "history/sessions.1", "history/sessions.5", "history/sessions.c"])
+    disk.put(`/d/${name}`, new Uint8Array(1));
+  const context = serverParts({ ports: { disk }, storage: { directory } });
+  await new HistoryService(context).maintenance.updateIndex();
+  expect((await disk.list("/d/history")).filter((name) => name.startsWith("sessions")).sort()).toEqual(
+    expected,
+  );
 });
