@@ -10,10 +10,11 @@ import {
   type Part,
 } from "./backup-archive.ts";
 import { BackupRejectedError, damagedSource, isRejection } from "./backup-rejected-error.ts";
-import { type Branch, MAIN_BRANCH, startOf } from "./branches.ts";
+import { type Branch, isStandalone, MAIN_BRANCH, startOf } from "./branches.ts";
 import { type Checkpoint, type Creation, mismatchOf } from "./checkpoint.ts";
 import { nextFullName, nextIncrementName } from "./format/part-name.ts";
 import { encodeTxns, type Txns } from "./format/txn-stream.ts";
+import { isRestoredSince } from "./holes.ts";
 import { counted } from "./progress.ts";
 import { gapRecordOf, protectedSeries } from "./protected-series.ts";
 import { prune } from "./retention.ts";
@@ -50,6 +51,12 @@ export interface BackupPolicy {
 
 /** What a source's log proves about a branch. It proves nothing if it has a gap, or if the newest series is damaged. */
 export type Ancestry = "continues" | "diverged" | "unknown";
+
+/**
+ * What lies between a full backup and the one before it. In a `hole`, a member lacks the log, and nothing else suggests
+ * that it is a copy. Pruning treats both kinds of gap alike, but a restore mentions only a `divergence`.
+ */
+type Gap = "none" | "hole" | "divergence";
 
 /** The newest series of a location, verified together with the source's txns after it. */
 interface Series extends VerifiedSeries {
@@ -116,17 +123,17 @@ export class BackupRun {
   ): Promise<Checkpoint> {
     if (now.damage !== undefined) {
       if (!allowsPartial) throw damagedSource(this.#source.name, now.damage);
-      return this.#addFull(now, false, { allowsPartial });
+      return this.#addFull(now, "none", { allowsPartial });
     }
     // After a partial backup, only a new series can become the newest one.
     const isContinued = !isFull && this.#complete.at(-1) === this.#catalog.at(-1);
     const series = await this.#verifyNewest(now, true);
     this.#requireRelated(series, now, acceptsLag && series !== undefined);
-    const hasGap = () => this.#hasGap(series, now, others);
-    if (series === undefined) return this.#addFull(now, await hasGap());
+    const gap = () => this.#gapBefore(series, now, others);
+    if (series === undefined) return this.#addFull(now, await gap());
     let regularMs: number | undefined;
     if (isContinued) {
-      if (!(await this.#catchUp(series, now))) return this.#addFull(now, await hasGap());
+      if (!(await this.#catchUp(series, now))) return this.#addFull(now, await gap());
       const first = series.chain[0]!;
       const sinceMs = first.regularMs ?? first.to.timeMs;
       if (fullIntervalMs === 0 || now.timeMs - sinceMs < fullIntervalMs) {
@@ -139,13 +146,15 @@ export class BackupRun {
     if (isBehind && (await contradicts(this.#source, this.#archive, series.chain)))
       throw this.#diverged("it has other writes than they do");
     const isConnected = isContinued || (!isBehind && this.#checkContinuation(series, now));
-    const full = await this.#addFull(now, !isConnected && (await hasGap()), { regularMs }).catch((error) => {
-      // The incremental backup is stored, and a long series only costs time.
-      if (regularMs === undefined || !(isRejection(error, "disk") || isOutOfSpace(error))) throw error;
-      this.warnings.push(
-        "This backup is complete, but its disk has no room to begin a new series: add space",
-      );
-    });
+    const full = await this.#addFull(now, isConnected ? "none" : await gap(), { regularMs }).catch(
+      (error) => {
+        // The incremental backup is stored, and a long series only costs time.
+        if (regularMs === undefined || !(isRejection(error, "disk") || isOutOfSpace(error))) throw error;
+        this.warnings.push(
+          "This backup is complete, but its disk has no room to begin a new series: add space",
+        );
+      },
+    );
     if (full === undefined) return now;
     // This closes the gap between the old series and the new one, so that every point in time can be restored.
     await this.#closeGap(series.chain, full).catch((error) => {
@@ -225,18 +234,22 @@ export class BackupRun {
    * Whether a source that no log connects to the last backup may be a copy, instead of having only purged its log. That
    * begins no branch, because a restored original looks the same.
    */
-  async #hasGap(series: Series | undefined, now: Checkpoint, others: readonly Branch[]): Promise<boolean> {
+  async #gapBefore(series: Series | undefined, now: Checkpoint, others: readonly Branch[]): Promise<Gap> {
     const end = this.#complete.findLast(isReadable)?.to;
-    if (end === undefined || mismatchOf(end, now) === undefined) return false;
-    if (series === undefined || now.zxid < end.zxid || !isSameTree(end, now)) return true;
+    if (end === undefined || mismatchOf(end, now) === undefined) return "none";
+    if (series === undefined || now.zxid < end.zxid || isRestoredSince(end, now)) return "divergence";
+    // Only a member receives snapshots. Any other source that has a new tree and lacks the log was probably restored.
+    const areMembers = [end, now].every((each) => each.servers !== undefined && !isStandalone(each));
+    if (!isSameTree(end, now) && !areMembers) return "divergence";
     // A data directory has no tree id, and a machine that is cloned with its memory keeps it.
     const hasClone = others.some(({ parts }) => parts.at(-1)!.to.treeId === now.treeId);
-    return hasClone || contradicts(this.#source, this.#archive, series.chain);
+    if (hasClone || (await contradicts(this.#source, this.#archive, series.chain))) return "divergence";
+    return isSameTree(end, now) ? "none" : "hole";
   }
 
   async #addFull(
     now: Checkpoint,
-    hasGap: boolean,
+    gap: Gap,
     { allowsPartial, regularMs }: Pick<BackupPolicy, "allowsPartial"> & Pick<Part, "regularMs"> = {},
   ): Promise<Checkpoint> {
     const archive = this.#archive;
@@ -248,12 +261,15 @@ export class BackupRun {
       const name = nextFullName(this.#newestName, this.#rng);
       // A copy of a machine can start with an old clock, whose correction must not end the protection of the series.
       const lastGapMs = Math.max(to.timeMs, this.#complete.findLast(isReadable)?.to.timeMs ?? 0);
+      const record = gapRecordOf(this.#catalog);
+      // The source can be restored between its checkpoint and its snapshot.
+      const found = isSameTree(now, to) ? gap : "divergence";
+      const lastDivergence = found === "divergence" ? name : (record.lastDivergence ?? null);
       const header = {
         name,
         parent: null,
         ...(this.#branch && { branch: this.#branch, branchStart: startOf(this.#catalog) ?? name }),
-        // The source can be restored between its checkpoint and its snapshot.
-        ...(hasGap || !isSameTree(now, to) ? { lastGap: name, lastGapMs } : gapRecordOf(this.#catalog)),
+        ...(found === "none" ? record : { lastGap: name, lastGapMs, lastDivergence }),
         ...(regularMs !== undefined && { regularMs }),
         from: { zxid: to.zxid, timeMs: to.timeMs },
         to,

@@ -30,7 +30,7 @@ export interface Checkpoint extends Position {
   readonly servers?: readonly string[];
   /** A running source chooses a new random id whenever it loads or replaces its tree, as in a start or a restore. */
   readonly treeId?: string;
-  /** In a source without a tree id: changes with each restore into a running standalone server. */
+  /** Changes with each restore into a running server. Only that process has it, or a standalone server's directory. */
   readonly restoreId?: string;
   /** Why the data may lack acknowledged writes, in whole sentences. A backup of such data is partial. */
   readonly damage?: string;

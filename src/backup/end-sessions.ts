@@ -5,7 +5,7 @@ import type { Checkpoint } from "./checkpoint.ts";
 import type { RestoredData } from "./restore-backup.ts";
 
 /** The most elections that a lost ensemble is assumed to have held after its last backup. */
-const UNSEEN_EPOCHS = 1000;
+export const UNSEEN_EPOCHS = 1000;
 
 /**
  * The zxid for restored data that running clients return to. A server closes the connection of a client that has seen a

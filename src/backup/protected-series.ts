@@ -13,11 +13,17 @@ export function lastGapIn(catalog: Catalog): string | null {
   return catalog.filter(isReadable).findLast(({ lastGap }) => lastGap)?.lastGap ?? null;
 }
 
+/** The latest gap up to this part after which the source may be a copy. */
+export function lastDivergenceOf({ lastGap = null, lastDivergence = lastGap }: Part): string | null {
+  return lastDivergence;
+}
+
 /** What a new part repeats about the last gap. The full backup after it may be pruned long before the series before it. */
-export function gapRecordOf(catalog: Catalog): Pick<Part, "lastGap" | "lastGapMs"> {
+export function gapRecordOf(catalog: Catalog): Pick<Part, "lastGap" | "lastGapMs" | "lastDivergence"> {
   const lastGap = lastGapIn(catalog);
   const first = catalog.filter(isReadable).find((part) => lastGap !== null && part.lastGap === lastGap);
-  return { lastGap, ...(first && { lastGapMs: gapMsOf(first) }) };
+  const lastDivergence = catalog.filter(isReadable).map(lastDivergenceOf).findLast(Boolean) ?? null;
+  return { lastGap, ...(first && { lastGapMs: gapMsOf(first), lastDivergence }) };
 }
 
 /** Releases up to 0.6.0 recorded no time, so the gap counts from the first of their parts that is left. */

@@ -19,7 +19,8 @@ import { type Branch, branchesOf, chooseBranch, describeBranch, mayBeSame } from
 import { checkpointOf, mismatchOf, type Position, positionText } from "./checkpoint.ts";
 import { seriesOf } from "./format/part-name.ts";
 import { decodeTxns, type Txns } from "./format/txn-stream.ts";
-import { simultaneousParts } from "./protected-series.ts";
+import { holesIn, holeText } from "./holes.ts";
+import { lastDivergenceOf, simultaneousParts } from "./protected-series.ts";
 import { decodeSnapshot, FIELD_BYTES_MAX } from "./snapshot-stream.ts";
 
 /** The data at one point in time, in memory. */
@@ -77,15 +78,18 @@ function alternativesTo(last: Part, branch: Branch, branches: readonly Branch[])
   const parts = branch.parts.filter((part) => part.name <= last.name && !isPartial(part));
   // Earlier releases recorded no gap when they stored a source that was behind its backups.
   const isEnd = ({ name, to }: Part, next = last): boolean =>
-    name < (next.lastGap ?? "") || !mayBeSame(to, next.to) || to.zxid > next.to.zxid;
+    name < (lastDivergenceOf(next) ?? "") || !mayBeSame(to, next.to) || to.zxid > next.to.zxid;
   const ends = parts
     .filter((part, at) => isEnd(part, parts[at + 1]) && mismatchOf(part.to, last.to) !== undefined)
     .map(({ to }) => positionText(to));
+  const hole = holesIn(parts).findLast(({ before }) => before.name < (last.lastGap ?? ""));
   return [
     others.length > 0 &&
       `This is the branch ${describeBranch(branch)}. With --branch, you can also restore ${others.join("; or ")}.`,
     ends.length > 0 &&
-      `This backup may be from a restored or copied ensemble. With --at, you can also restore its original at ${ends.join(" or ")}.`,
+      `This backup may be from a restored or copied ensemble. With --at, you can also restore its original at ${ends.join(" or ")}. ` +
+        "That discards all later writes, so do it only if a copy has written to this location.",
+    ends.length === 0 && hole !== undefined && `This backup is from after a hole. ${holeText(hole)}`,
     simultaneousParts(branch.parts).includes(last) &&
       'Another backup was written at the same time, perhaps by a clone. Compare them in "backup list".',
   ].filter((note) => note !== false);

@@ -15,6 +15,7 @@ import {
   mayBeSame,
 } from "./branches.ts";
 import type { Checkpoint } from "./checkpoint.ts";
+import { type Hole, holesIn } from "./holes.ts";
 import { lastGapIn } from "./protected-series.ts";
 import type { Source } from "./source.ts";
 
@@ -31,6 +32,8 @@ export interface BackupResult {
   readonly added: readonly Part[];
   readonly removed: readonly string[];
   readonly warnings: readonly string[];
+  /** The holes that the source's branch has now. */
+  readonly holes: readonly Hole[];
 }
 
 /**
@@ -67,7 +70,10 @@ export async function takeBackup(
         (other) =>
           `This backup is in the branch ${branch.id}. Another ensemble has written the branch ${describeBranch(other)}. If both run, give each its own location`,
       );
-    return { checkpoint, added: run.added, removed, warnings: [...warnings, ...run.warnings, ...notes] };
+    const { added } = run;
+    const stored = [...branch.catalog, ...added].filter(({ name }) => !removed.includes(name));
+    const holes = holesIn(stored.sort((a, b) => (a.name < b.name ? -1 : 1)));
+    return { checkpoint, added, removed, holes, warnings: [...warnings, ...run.warnings, ...notes] };
   };
   /** After a copy has written to its branch, an original still continues the backups before the gap. */
   const continuesBeforeGap = async ({ id, catalog: parts }: Branch): Promise<boolean> => {

@@ -15,6 +15,11 @@ export interface PartHeader {
   /** The time of that backup, or of the part before it if that is later. */
   readonly lastGapMs?: number | undefined;
   /**
+   * The latest gap after which the source may be a copy, or null. In the other gaps, a member of an ensemble has only
+   * lacked the log. Releases up to 0.9.0 do not record it, so all their gaps count.
+   */
+  readonly lastDivergence?: string | null | undefined;
+  /**
    * In a full backup that only replaces a long series: the time of the last one that had another reason. It does not
    * count towards retention.
    */
@@ -30,7 +35,8 @@ export interface PartHeader {
  * rejects this one part instead of restoring it as complete.
  */
 export function formatHeader(header: PartHeader): string {
-  const { name, parent, branch, branchStart, lastGap, lastGapMs, regularMs, from, to } = header;
+  const { name, parent, branch, branchStart, lastGap, lastGapMs, lastDivergence, regularMs, from, to } =
+    header;
   const end = to.damage === undefined ? "to" : "partial";
   return JSON.stringify({
     name,
@@ -39,6 +45,7 @@ export function formatHeader(header: PartHeader): string {
     branchStart,
     lastTakeover: lastGap,
     lastGapMs,
+    lastDivergence,
     regularMs,
     from,
     [end]: to,
@@ -53,15 +60,17 @@ export function formatHeader(header: PartHeader): string {
  */
 export function parseHeader(text: string, where: string): PartHeader {
   try {
-    const { name, parent, branch, branchStart, lastTakeover, lastGapMs, regularMs, from, to, partial } =
-      JSON.parse(text);
+    const stored = JSON.parse(text);
+    const { name, parent, branch, branchStart, lastGapMs, lastDivergence, regularMs, from, to, partial } =
+      stored;
     const header = {
       name,
       parent,
       branch,
       branchStart,
-      lastGap: lastTakeover,
+      lastGap: stored.lastTakeover,
       lastGapMs,
+      lastDivergence,
       regularMs,
       from,
       to: partial ?? to,
@@ -82,6 +91,7 @@ function isValid({
   branchStart = "",
   lastGap = null,
   lastGapMs = 0,
+  lastDivergence = null,
   regularMs = 0,
   from,
   to,
@@ -92,7 +102,7 @@ function isValid({
   return (
     Array.isArray(servers) &&
     [name, branch, branchStart, treeId, restoreId, ...servers].every((text) => typeof text === "string") &&
-    [parent, lastGap, to.digest].every((text) => text === null || typeof text === "string") &&
+    [parent, lastGap, lastDivergence, to.digest].every((text) => text === null || typeof text === "string") &&
     numbers.every(Number.isFinite) &&
     [from, to].every(({ timeMs }) => typeof timeMs === "number" && !Number.isNaN(new Date(timeMs).getTime()))
   );

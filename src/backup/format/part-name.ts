@@ -17,6 +17,11 @@ export function seriesOf(name: string): string {
   return name.split("-", 2).join("-");
 }
 
+/** The position of a part's series among all that its location has ever had, from 1. */
+export function seriesNumberOf(name: string): number {
+  return Number(name.split("-")[0]);
+}
+
 /** Whether a part belongs to an earlier series than the part `other`. */
 export function isOfEarlierSeries(name: string, other: string): boolean {
   return seriesOf(name) < seriesOf(other);
@@ -30,7 +35,7 @@ export function numbersOf(name: string): string {
 
 /** Names the full backup that follows the part `newest`. */
 export function nextFullName(newest: string | undefined, rng: Rng): string {
-  return `${numbered(Number(newest?.split("-")[0] ?? 0) + 1, rng)}-${numbered(0, rng)}.zkbackup`;
+  return `${numbered(seriesNumberOf(newest ?? "0") + 1, rng)}-${numbered(0, rng)}.zkbackup`;
 }
 
 /** Names the incremental backup that continues the part `parent`. */

@@ -63,7 +63,8 @@ const backup = backupCommand("backup", {
   group: "operate",
   summary: "take a full or incremental backup of a server",
   details:
-    "If --admin lists several members, the first healthy one is used. A server started by `npm start` or " +
+    "Of several members, the first healthy one whose log reaches the last backup is used. " +
+    "A server started by `npm start` or " +
     "`menagerie ensemble` needs no flags. A new location with an extension is a single file, which is " +
     "rewritten for every backup. Other files in a directory are ignored. With --json, a failed backup or " +
     "restore has one of these names in its `error` field:" +

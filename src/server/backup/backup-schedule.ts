@@ -1,3 +1,4 @@
+import { isAccidental } from "../../backup/holes.ts";
 import { sparingDataDisks } from "../../backup/locations/spare-data-disks.ts";
 import type { BackupStore } from "../../backup/locations/store.ts";
 import { openArchive } from "../../backup/open-archive.ts";
@@ -8,16 +9,21 @@ import { UNLIMITED_MEMORY } from "../../base/working-memory.ts";
 import { zxidText } from "../../protocol/zxid.ts";
 import { isSameDisk } from "../../storage/node-disk.ts";
 import { diskFor } from "../disk/optional-disks.ts";
-import { within } from "../timers.ts";
+import { repeat, within } from "../timers.ts";
 import { awaitLocation } from "./await-location.ts";
 import type { ServerBackupContext } from "./backup-context.ts";
 import { CrashMarker } from "./crash-marker.ts";
 import { LastBackup } from "./last-backup.ts";
+import { MemberChanges } from "./member-changes.ts";
 import { serverSource } from "./server-source.ts";
 import { yieldingSource } from "./yielding-source.ts";
 
 /** How often a member checks whether it has become the leader. */
 const ROLE_CHECK_MS = 5_000;
+/** How often a leader checks whether a change among its members calls for an early backup. */
+const CHANGE_CHECK_MS = 1_000;
+/** Nothing can fill a hole, so it is reported for this long only. `backup list` shows it for as long as it exists. */
+const HOLE_REPORT_MS = 24 * 3_600_000;
 /** A new leader's first backup is due just when clients reconnect. It waits for them for this long at most. */
 const OVERLOAD_DELAY_MS_MAX = 60_000;
 /** A paused backup keeps its memory while the learner's queue grows, so with less to spare it continues. */
@@ -28,8 +34,9 @@ const CRASH_DELAY_MS_MAX = 24 * 3_600_000;
 const CANCEL_MAX_MS = 3_000;
 
 /**
- * Takes a backup immediately, and then after every `backup.interval`. Only a leader or a standalone server does, so all
- * members can have the same configuration. A failed backup is logged and retried; it never stops the server.
+ * Takes a backup immediately, after every `backup.interval`, and when {@link MemberChanges} calls for one. Only a leader
+ * or a standalone server does, so all members can have the same configuration.
+ * A failed backup is logged and retried; it never stops the server.
  * If the process has ended during a backup, the next one waits, and twice as long each time that this recurs.
  *
  * @returns a function that stops the schedule and cancels a running backup
@@ -46,12 +53,15 @@ class BackupSchedule {
   readonly #location: string;
   readonly #stopped = new AbortController();
   readonly #marker: CrashMarker;
+  readonly #changes: MemberChanges;
   #running: Promise<void>;
   #cancelTimer = (): void => {};
   #abandon = (): void => {};
   #store: BackupStore | undefined;
   #lastSuccessMs = 0;
   #failures = 0;
+  /** When the holes of this server's branch ended. */
+  #holeTimesMs: number[] = [];
   /** Since when a backup has been due, on the monotonic clock. */
   #dueSinceMs: number | undefined;
 
@@ -61,12 +71,14 @@ class BackupSchedule {
     context.metrics.registry.registerGauges({
       backup_last_success_time: () => this.#lastSuccessMs / 1000,
       backup_failures: () => this.#failures,
+      backup_recent_holes: () => (this.#isInCharge ? this.#recentHoles() : 0),
       backup_missed_intervals: () =>
         this.#dueSinceMs === undefined
           ? 0
           : (context.ports.clock.now().elapsedMs - this.#dueSinceMs) / context.config.backup.intervalMs,
     });
     this.#marker = new CrashMarker(context.ports.disk, context.config.files.dataDir);
+    this.#changes = new MemberChanges(context);
     this.#running = this.#start();
   }
 
@@ -97,9 +109,28 @@ class BackupSchedule {
 
   #runAfter(delayMs: number): void {
     if (this.#stopped.signal.aborted) return;
-    this.#cancelTimer = this.#context.ports.timer.after(delayMs, () => {
+    const { ports, view } = this.#context;
+    const run = (): void => {
+      this.#cancelTimer();
       this.#running = this.#run();
-    });
+    };
+    // The delay after a failure or a crash is not cut short.
+    const mayRunEarly = this.#failures === 0 && delayMs > ROLE_CHECK_MS && view.quorum() !== null;
+    const stopChecks = mayRunEarly
+      ? repeat(ports, CHANGE_CHECK_MS, () => {
+          if (this.#isInCharge && this.#changes.admitsBackup()) run();
+        })
+      : undefined;
+    const cancel = ports.timer.after(delayMs, run);
+    this.#cancelTimer = () => {
+      cancel();
+      stopChecks?.();
+    };
+  }
+
+  #recentHoles(): number {
+    const nowMs = this.#context.ports.clock.now().wallMs;
+    return this.#holeTimesMs.filter((timeMs) => timeMs <= nowMs && nowMs - timeMs < HOLE_REPORT_MS).length;
   }
 
   get #isInCharge(): boolean {
@@ -164,6 +195,7 @@ class BackupSchedule {
     const { config, ports } = this.#context;
     const location = this.#location;
     const { signal } = this.#stopped;
+    this.#changes.backupBegins();
     try {
       if (ports.measureDisk !== undefined) await awaitLocation(location, signal);
       signal.throwIfAborted();
@@ -203,10 +235,11 @@ class BackupSchedule {
     }
   }
 
-  #succeeded({ checkpoint, added, removed, warnings }: BackupResult): void {
+  #succeeded({ checkpoint, added, removed, holes, warnings }: BackupResult): void {
     const { log } = this.#context.ports;
     const location = this.#location;
     this.#lastSuccessMs = checkpoint.timeMs;
+    this.#holeTimesMs = holes.filter(isAccidental).map(({ after }) => after.to.timeMs);
     this.#dueSinceMs = undefined;
     this.#failures = 0;
     for (const warning of warnings) log.warn({ location }, warning);

@@ -85,6 +85,7 @@ export class BackupService implements Backups {
       const snapshotZxid = database.lastProcessedZxid;
       await this.#requireSpace(bytes);
       const { keepRules } = await import("../../backup/keep-rules.ts");
+      (await import("./server-source.ts")).noteRestored(database);
       if (this.#context.view.serverState() === "standalone") {
         const { markRestore } = await import("../../backup/restore-marker.ts");
         await markRestore(ports.disk, config.files.dataDir, ports.clock.now().wallMs);

@@ -19,6 +19,12 @@ const NAMES_MAX = 9;
 const NAME_LENGTH_MAX = 260;
 /** By database, which a restore replaces. No file has the id, so a copy of the disks cannot inherit it. */
 const treeIds = new WeakMap<object, string>();
+const restoredDatabases = new WeakSet<object>();
+
+/** Lets the backups of a database record that it stems from a restore. */
+export function noteRestored(database: object): void {
+  restoredDatabases.add(database);
+}
 
 /** The committed data of this server, as the source of a backup. */
 export function serverSource(context: ServerBackupContext): Source {
@@ -33,6 +39,7 @@ export function serverSource(context: ServerBackupContext): Source {
       ...checkpointOf(database, ports.clock.now().wallMs),
       servers: serverNames(context),
       treeId: treeIds.get(database)!,
+      ...(restoredDatabases.has(database) && { restoreId: treeIds.get(database)! }),
       ...(mismatches > 0 && { damage }),
     };
   };

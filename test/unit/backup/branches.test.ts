@@ -112,8 +112,10 @@ test.each([
     ]);
     // Names that appear without a gap are those of an ordinary upgrade.
     if (name === undefined && !isRestored) continue;
+    // A member with the same names and all the data of the last backup looks like one that has received a snapshot.
+    const note = name === "zk1:2888" ? "No point between" : "its original at";
     for (const at of [undefined, { zxid: last.zxid }])
-      expect((await restoreBackup(archive, at)).choice).toContain(`its original at ${zxidText(zxid)}`);
+      expect((await restoreBackup(archive, at)).choice).toContain(`${note} ${zxidText(zxid)}`);
   }
 
   await take(original.write(1), { mayBranch: true });

@@ -111,8 +111,8 @@ test.each([true, false])(
   "a gap outlasts the loss of its full backup (with its increments: %s)",
   async (isWhole) => {
     const { archive, take, original, clone } = clones(0);
-    const [kept] = (await take(original)).added;
-    const [lost] = (await take(purged(clone.write(60)))).added;
+    const [kept] = (await take(original.create("/original"))).added;
+    const [lost] = (await take(purged(clone.create("/clone").write(60)))).added;
     const [, increment] = (await take(clone)).added;
     await archive.store.remove([lost!.name, ...(isWhole ? [increment!.name] : [])]);
     expect((await restoreBackup(archive)).choice).toContain("its original");

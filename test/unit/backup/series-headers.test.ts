@@ -47,7 +47,7 @@ test("later parts repeat the last gap, which is mentioned only for a restore aft
   clock.nowMs = 9;
   const record = { lastGap: gap!.name, lastGapMs: 7 };
   expect((await take(clone.create("/b"), FULL)).added).toMatchObject([record, record]);
-  expect((await restoreBackup(archive)).choice).toContain("restored or copied");
+  expect((await restoreBackup(archive)).choice).toContain("after a hole");
   expect((await restoreBackup(archive, { zxid: lastOf(original).zxid })).choice).toBeUndefined();
 });
 

@@ -10,6 +10,7 @@ import { branchesOf, describeBranch } from "../../../backup/branches.ts";
 import { positionText } from "../../../backup/checkpoint.ts";
 import { directorySource } from "../../../backup/directory-source.ts";
 import { isOfEarlierSeries, seriesOf } from "../../../backup/format/part-name.ts";
+import { type Hole, holesIn, holeText } from "../../../backup/holes.ts";
 import { verifyBackups } from "../../../backup/restore-backup.ts";
 import { takeBackup } from "../../../backup/take-backup.ts";
 import { formatTable } from "../../../base/table.ts";
@@ -81,7 +82,9 @@ export async function verify(context: BackupContext): Promise<number> {
   const partialCount = catalog.filter(isPartial).length;
   const completeCount = catalog.filter(isReadable).length - partialCount;
   const partial = partialCount > 0 ? ` Partial backups: ${partialCount}.` : "";
-  context.print(`${completeCount} of ${catalog.length} backups can be restored.${partial}`);
+  const holeCount = holesOf(catalog).length;
+  const holes = holeCount > 0 ? ` Holes between them: ${holeCount}.` : "";
+  context.print(`${completeCount} of ${catalog.length} backups can be restored.${partial}${holes}`);
   return exitCodeOf(catalog);
 }
 
@@ -90,13 +93,23 @@ function exitCodeOf(catalog: Catalog): number {
   return catalog.some(isPartial) ? EXIT_PARTIAL : 0;
 }
 
+function holesOf(catalog: Catalog): Hole[] {
+  return branchesOf(catalog).flatMap((branch) => holesIn(branch.catalog));
+}
+
 function printCatalog(catalog: Catalog, { print }: BackupContext): void {
   const entries = catalog.map(catalogEntry);
   const heading = ["KIND", "UP TO ZXID", "UP TO TIME", "ZNODES", "SIZE", "NAME"];
   const [first, ...lines] = formatTable([heading, ...entries.map(({ cells }) => cells)]);
   print(first!);
-  for (const [at, { note, json }] of entries.entries())
-    print(lines[at] + (note === undefined ? "" : `\n  ${note}`), json);
+  const holes = holesOf(catalog);
+  for (const [at, { note, json }] of entries.entries()) {
+    const hole = holes.find(({ after }) => after === catalog[at]);
+    if (hole !== undefined) print(`  Hole: ${holeText(hole)}`);
+    const end = hole && partJson(hole.before);
+    const holeBefore = end && { fromZxid: end.zxid, fromTime: end.time };
+    print(lines[at] + (note === undefined ? "" : `\n  ${note}`), { ...json, holeBefore });
+  }
   const branches = branchesOf(catalog);
   for (const branch of branches.length > 1 ? branches : []) {
     const series = new Set(branch.parts.map(({ name }) => seriesOf(name)));
