@@ -36,7 +36,8 @@ export interface PeerRules {
 }
 
 /** Node leaves it to the creator of a `TLSSocket` to check OpenSSL's result. */
-type VerifiedSocket = TLSSocket & { readonly ssl: { verifyError(): VerifyError | string | null } };
+type VerifiedSocket = TLSSocket & { readonly ssl: TlsHandle | null; readonly _handle: TlsHandle };
+type TlsHandle = { verifyError(): VerifyError | string | null };
 type VerifyError = Pick<NodeJS.ErrnoException, "code" | "message">;
 
 /** The errors of OpenSSL that Java's rules may not share. */
@@ -71,7 +72,9 @@ export async function peerVerdict(socket: TLSSocket, rules: PeerRules): Promise<
 
 /** Deno returns a code instead of an error, and an empty one for success. */
 function verifyErrorOf(socket: TLSSocket): VerifyError | null {
-  const result = (socket as VerifiedSocket).ssl.verifyError();
+  // When a name's first address fails, Node.js gives the socket a new handle and leaves `ssl` null.
+  const { ssl, _handle: handle } = socket as VerifiedSocket;
+  const result = (ssl ?? handle).verifyError();
   if (typeof result !== "string") return result;
   return result === "" ? null : { code: result, message: result };
 }
