@@ -6,7 +6,7 @@ function unit(name: string, dependencies: readonly string[], service: readonly s
     "[Unit]",
     `Description=ZooKeeper ${name} (Menagerie)`,
     "Wants=network-online.target",
-    "After=network-online.target",
+    "After=network-online.target time-sync.target",
     "# Restarts never give up, because even a missing file or a busy port can be temporary.",
     "StartLimitIntervalSec=0",
     ...dependencies,
@@ -80,6 +80,7 @@ function protection({ configDir, dataDir, dataLogDir = dataDir, backupTo }: Host
 export function formerUnitLines({ configDir, dataDir, backupTo }: HostPaths): string[] {
   return [
     `ExecStart=/opt/menagerie/bin/zkServer start-foreground ${configDir}/zoo.cfg`,
+    "After=network-online.target",
     "RestartPreventExitStatus=2",
     "PrivateTmp=true",
     "ProtectHome=read-only",
