@@ -1,5 +1,6 @@
 import { integer, listOf, nonEmptyString, parts, Schema, string } from "../base/arguments/index.ts";
 import { hostAndPort } from "../base/hosts.ts";
+import { withoutUserInfo } from "../base/shown-path.ts";
 import { validatePath } from "../protocol/path.ts";
 import { MisuseError } from "./errors.ts";
 
@@ -138,7 +139,9 @@ function parseServer(part: string, text: string): WrittenAddress {
   if (isIPv6(part)) return { host: part, port: undefined };
   const reason = mistakeIn(part);
   if (reason !== undefined)
-    throw new MisuseError(`"${part}" in the connect string "${text}" is not host:port: ${reason}`);
+    throw new MisuseError(
+      `"${withoutUserInfo(part)}" in the connect string "${withoutUserInfo(text)}" is not host:port: ${reason}`,
+    );
   const [host = "", port] = part.split(":");
   return { host, port: parsePort(port, part) };
 }
@@ -157,6 +160,7 @@ function isIPv6(part: string): boolean {
 function mistakeIn(part: string): string | undefined {
   if (/[\s;|]/.test(part)) return "commas separate the servers";
   if (part.startsWith(":")) return "the host is missing";
+  if (withoutUserInfo(part) !== part) return "it cannot contain a user and a password";
   if (part.split(":").length > 2) return "it has several ports; write IPv6 addresses in brackets";
   const odd = /["'`()<>[\]{}=@?#&*!$\\^+~%]/.exec(part)?.[0];
   return odd === undefined ? undefined : `a host name cannot contain ${odd}`;

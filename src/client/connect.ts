@@ -16,6 +16,7 @@ import {
   unlistedServers,
 } from "./connect-string.ts";
 import { followEnsemble } from "./ensemble-follower.ts";
+import { MisuseError } from "./errors.ts";
 import { FeedConnection } from "./feed/feed-connection.ts";
 import { KerberosLogin } from "./kerberos-login.ts";
 import { openClient, unreachableReason } from "./open-client.ts";
@@ -77,6 +78,8 @@ const PROGRAM_TIME: ClientTime = {
 /** Loading node:crypto takes 5 ms, and many shell commands never need it. */
 const crypto = (): typeof import("node:crypto") => process.getBuiltinModule("node:crypto");
 
+const NO_MD5 = "sasl: DIGEST-MD5 needs MD5, which Node.js lacks in FIPS mode. Use Kerberos or a certificate";
+
 const rng: Rng = {
   uint32: () => crypto().randomFillSync(new Uint32Array(1))[0]!,
   below: (bound) => Math.floor((rng.uint32() / 0x1_0000_0000) * bound),
@@ -87,6 +90,7 @@ function nodePorts(resolved: ResolvedOptions, { clock, timer }: ClientTime): Cli
   const { tls, sasl, serverOrder, log = SILENT } = resolved;
   const tlsOptions =
     tls === undefined ? undefined : dialOptions(tls, warnerOf(resolved, "MENAGERIE_TLS_NOT_RENEWED"));
+  if (sasl?.mechanism === "DIGEST-MD5" && crypto().getFips()) throw new MisuseError(NO_MD5);
   const newLogin = sasl?.mechanism === "GSSAPI" ? () => new KerberosLogin(sasl) : undefined;
   const order = new AddressOrder(serverOrder === "asListed" ? undefined : rng.uint32);
   return {

@@ -51,8 +51,15 @@ export function noticesAboutDuplicates(settings: FileSettings, where = ""): Conf
   return notices;
 }
 
+/** Each line of a pasted PEM key is read as a setting. Names of options have no such mixture of digits and capitals. */
+const BASE64_LINE = /^(?=.*[\d+/])(?=.*[A-Z])[A-Za-z\d+/]{32,}$/;
+
 function aboutUnknown(setting: Setting): ConfigNotice {
   const { key } = setting;
+  if (BASE64_LINE.test(key)) {
+    const message = `${placeOf(setting)}this is no option, and looks like a part of a key. A setting names a key's file`;
+    return { level: "info", key: undefined, message, code: "key-unknown" };
+  }
   const shown = showHidden(key);
   const what = `${placeOf(setting)}${shown} is not an option of this server`;
   if (shown !== key) {

@@ -1,5 +1,6 @@
 import { existsSync, readFileSync } from "node:fs";
 import { severedLink } from "../base/severed-link.ts";
+import { reasonWithoutPath, shownPath } from "../base/shown-path.ts";
 import type { Config, ConfigNotice, GivenSetting } from "./config.ts";
 import { ConfigError } from "./config-error.ts";
 import { deepFreeze } from "./deep-freeze.ts";
@@ -122,7 +123,8 @@ export function readFileOnDisk(path: string): Uint8Array | undefined {
       code === "EISDIR"
         ? "Name the file in it"
         : "Let the user of this process read it, or name another file";
-    throw new ConfigError([{ reason: `Error processing ${path}: ${message}`, advice }]);
+    const reason = shownPath(path) === path ? message : reasonWithoutPath(error as Error);
+    throw new ConfigError([{ reason: `Error processing ${shownPath(path)}: ${reason}`, advice }]);
   }
 }
 

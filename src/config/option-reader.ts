@@ -1,3 +1,4 @@
+import { shownValueOf } from "../base/shown-path.ts";
 import type { ConfigNotice } from "./config.ts";
 import type { NoticeCode } from "./config-error.ts";
 import { type ConfigProblem, type ProblemCode, showHidden } from "./config-error.ts";
@@ -114,6 +115,14 @@ export class OptionReader {
     const warn = (text: string | undefined, code?: NoticeCode): void => {
       if (text !== undefined) this.warn(setting.key, showHidden(`${placeOf(setting)}${text}`), code);
     };
+    const { key, value, written = value } = setting;
+    const shown = shownValueOf(key, written.trim());
+    if (type.name === "path" && shown !== written.trim()) {
+      // The usual warnings quote the value.
+      if (pathWarning(setting) ?? commentWarning(setting, true))
+        warn(`${key} is not a usual path ${shown}`, "path-misread");
+      return;
+    }
     if (type.name === "path") warn(pathWarning(setting), "path-misread");
     if (type.name === "path or URL") warn(pathWarning(setting) ?? locationWarning(setting), "path-misread");
     warn(commentWarning(setting, type.isSecret), "comment-in-value");

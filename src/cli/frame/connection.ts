@@ -1,4 +1,5 @@
 import { decodeText } from "../../base/decode-text.ts";
+import { shownValueOf } from "../../base/shown-path.ts";
 import { dialOptions } from "../../client/connect.ts";
 import type { ConnectOptions, TlsOptions } from "../../client/options.ts";
 import type { Variables } from "../installation/script-environment.ts";
@@ -96,6 +97,9 @@ function readFile(name: string, flag: string): Buffer {
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
     const reason = code === "ENOENT" ? "there is no such file" : code;
-    throw new CliError(`${name} (${flag}) cannot be read: ${reason}`, CliExit.badConfiguration);
+    throw new CliError(
+      `${shownValueOf(flag, name)} (${flag}) cannot be read: ${reason}`,
+      CliExit.badConfiguration,
+    );
   }
 }

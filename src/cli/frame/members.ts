@@ -1,3 +1,4 @@
+import { withoutUserInfo } from "../../base/shown-path.ts";
 import { formatAddress, parseConnectString, type ServerAddress } from "../../client/connect-string.ts";
 import { MisuseError } from "../../client/errors.ts";
 import type { ConnectOptions } from "../../client/index.ts";
@@ -89,7 +90,9 @@ function adminUrlOf(host: string, entry: string): string | undefined {
   if (/^\d+$/.test(entry))
     return `http://${formatAddress({ host, port: portOf(entry, "--admin", 1) })}/commands`;
   if (!/^https?:\/\//.test(entry) || !URL.canParse(entry))
-    throw new Error(`--admin takes ports, URLs such as http://zk1:8080/commands, or none, not "${entry}"`);
+    throw new Error(
+      `--admin takes ports, URLs such as http://zk1:8080/commands, or none, not "${withoutUserInfo(entry)}"`,
+    );
   const { origin, pathname } = new URL(entry);
   return origin + (pathname.replace(/\/+$/, "") || "/commands");
 }
@@ -116,7 +119,9 @@ export async function namedServers(
     // A connect string that is copied from an application may end with a chroot, which does not matter here.
     return { named: remoteServers(servers.replace(/(?<=\d)\/.*/, ""), entries ?? "none"), client };
   } catch (cause) {
-    throw new BadInputError(`Cannot query ${servers}: ${(cause as Error).message}`, { cause });
+    throw new BadInputError(`Cannot query ${withoutUserInfo(servers)}: ${(cause as Error).message}`, {
+      cause,
+    });
   }
 }
 

@@ -52,7 +52,7 @@ export async function runCommandLine(
     if (error instanceof CommanderError) {
       const exitCode = error.exitCode === 0 ? CliExit.ok : (path[1]?.usageExitCode ?? CliExit.failed);
       if (!isJson || exitCode === CliExit.ok) return exitCode;
-      error = new CliError(error.message, exitCode, "USAGE");
+      error = new CliError(withoutOptionValue(error.message), exitCode, "USAGE");
     }
     // Such as a redirected output on a full disk.
     if (error instanceof Error && "syscall" in error && error.syscall === "write")
@@ -98,6 +98,11 @@ function splitArgs(
     : { own, trailing: args.slice(at + 1), isJson };
 }
 
+/** The parser quotes a misspelt flag with its value, as in `--auht=user:password`. */
+function withoutOptionValue(message: string): string {
+  return message.replace(/^(error: unknown option '--[\w-]+)=.*'/s, "$1'");
+}
+
 type Action = (definition: CommandDefinition, parsed: Command) => Promise<void>;
 
 function parserOf(
@@ -110,7 +115,10 @@ function parserOf(
   const parser = new Command(program.name)
     .exitOverride()
     .enablePositionalOptions()
-    .configureOutput({ writeOut: output.out, writeErr: isJson ? () => {} : output.err })
+    .configureOutput({
+      writeOut: output.out,
+      writeErr: isJson ? () => {} : (text) => output.err(withoutOptionValue(text)),
+    })
     .helpOption("-h, --help", "show this help")
     .commandsGroup(`${GROUPS.other}:`);
   if (program.version !== undefined) parser.version(program.version, "-V, --version", "print the version");

@@ -1,4 +1,5 @@
 import { writeSync } from "node:fs";
+import { withoutPrivateKeys } from "../../base/shown-path.ts";
 
 /** Where a command writes. */
 export interface Output {
@@ -16,7 +17,8 @@ export const processOutput: Output = {
   out: (text) => write(1, text),
   err: (text) => {
     try {
-      write(2, text);
+      // Many messages quote an argument, which may be a key that was given in place of its file.
+      write(2, withoutPrivateKeys(text));
     } catch {
       // If standard error fails, for example on a full disk, there is nowhere to report it. The command continues.
     }

@@ -1,7 +1,9 @@
 import { decodeText } from "../../base/decode-text.ts";
+import { shownPath } from "../../base/shown-path.ts";
 import { KERBEROS, type KerberosOptions } from "../../client/kerberos-options.ts";
 import type { SaslOptions } from "../../client/options.ts";
 import { FileSyntaxError } from "../../config/config-error.ts";
+import { digestMd5Problem } from "../../config/fips-limits.ts";
 import { type JaasModule, parseJaas } from "../../config/jaas.ts";
 import { jaasFilePath, type Properties } from "../../config/java-properties.ts";
 import { type KerberosLoginOptions, readLoginSection, userIdentityOf } from "../../config/login-section.ts";
@@ -40,8 +42,11 @@ export function saslFromJaas(
     throw new MissingLoginError(`${file} has no section ${name}, which zookeeper.sasl.clientconfig names`);
   }
   const { own, kerberos, foreignModules } = readLoginSection(modules);
-  if (own !== undefined)
+  if (own !== undefined) {
+    const unavailable = digestMd5Problem();
+    if (unavailable !== undefined) throw rejected(`section ${name} of ${file}: ${unavailable.reason}`);
     return { mechanism: "DIGEST-MD5", username: own.username, password: own.password.reveal() };
+  }
   if (kerberos !== undefined) return kerberosOptions(kerberos, provided);
   const place = `section ${name} of ${file}`;
   if (foreignModules.length < modules.length) throw rejected(`${place}: ${name} needs username and password`);
@@ -74,7 +79,7 @@ function read(file: string, provided: Properties): ReadonlyMap<string, readonly 
     const { code } = error as NodeJS.ErrnoException;
     if (code === undefined) throw error;
     throw new MissingLoginError(
-      `the file of java.security.auth.login.config, ${file}, cannot be read (${code})`,
+      `the file of java.security.auth.login.config, ${shownPath(file)}, cannot be read (${code})`,
     );
   }
 }

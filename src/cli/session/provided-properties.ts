@@ -1,4 +1,5 @@
 import { decodeText } from "../../base/decode-text.ts";
+import { shownValueOf } from "../../base/shown-path.ts";
 import { FileSyntaxError } from "../../config/config-error.ts";
 import { type Property, parseProperties } from "../../config/properties.ts";
 import { parseJvmFlags, splitFlags } from "../../config/settings.ts";
@@ -81,7 +82,7 @@ export class ProvidedProperties {
   wrong(key: string, wanted: string): CliError {
     const { value, place } = this.#provided.get(key)!;
     const advice = hasComment(value) ? ". Write the comment on a line of its own" : "";
-    const text = `${place}: ${key} is "${value}": it must be ${wanted}${advice}`;
+    const text = `${place}: ${key} is "${shownValueOf(key, value)}": it must be ${wanted}${advice}`;
     return new CliError(text, CliExit.badConfiguration);
   }
 }

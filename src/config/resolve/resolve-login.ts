@@ -1,9 +1,11 @@
 import { createHash } from "node:crypto";
 import { decodeText } from "../../base/decode-text.ts";
 import { Secret } from "../../base/secret.ts";
+import { shownPasswordPath, shownValueOf } from "../../base/shown-path.ts";
 import { digestSecret } from "../../protocol/sasl/digest-md5.ts";
 import type { AuthConfig, SaslLoginConfig } from "../config.ts";
 import { ConfigError, type ConfigProblem, type NoticeCode, parseFile } from "../config-error.ts";
+import { digestMd5Problem } from "../fips-limits.ts";
 import { parseJaas } from "../jaas.ts";
 import { defaultRealmIn } from "../kerberos-realm.ts";
 import { type LoginSection, readLoginSection } from "../login-section.ts";
@@ -61,6 +63,11 @@ function digestUsersOf(
   warn: Warn,
 ): Map<string, Secret> {
   const { saslSuperPassword, saslPasswordFile } = options;
+  const problem = digestMd5Problem(
+    saslPasswordFile === null ? "java.security.auth.login.config" : "sasl.passwordFile",
+  );
+  if (problem !== undefined && (saslPasswordFile !== null || section?.users.size))
+    throw new ConfigError([problem]);
   const users = new Map<string, Secret>();
   for (const [user, password] of section?.users ?? []) {
     const taken = user === SUPER_USER ? (saslSuperPassword ?? password) : password;
@@ -109,12 +116,15 @@ export function readJaasSection(
 
 function passwords(file: string, readFile: ReadFile): ReturnType<typeof parsePasswordFile> {
   const bytes = readFile(file);
-  if (bytes === undefined) throw missing("sasl.passwordFile", file, `Make it: menagerie passwd ${file} NAME`);
+  if (bytes === undefined) {
+    const name = shownPasswordPath(file) === file ? file : "FILE";
+    throw missing("sasl.passwordFile", file, `Make it: menagerie passwd ${name} NAME`);
+  }
   return parseFile(file, () => parsePasswordFile(bytes));
 }
 
 function missing(key: string, value: string, advice?: string): ConfigError {
-  const problem: ConfigProblem = { key, value, reason: "there is no such file" };
+  const problem: ConfigProblem = { key, value: shownValueOf(key, value), reason: "there is no such file" };
   return new ConfigError([advice === undefined ? problem : { ...problem, advice }]);
 }
 

@@ -1,5 +1,6 @@
 import { decodeText } from "../../base/decode-text.ts";
 import type { Disk } from "../../base/ports.ts";
+import { shownPasswordPath } from "../../base/shown-path.ts";
 import { connect, dialOptions } from "../../client/connect.ts";
 import { parseConnectString } from "../../client/connect-string.ts";
 import type { ConnectOptions, TlsOptions } from "../../client/options.ts";
@@ -33,7 +34,11 @@ export function nodeSeeds(config: Config, disk: Disk): SeedAccess {
 
 async function loginOf({ authFile, authScheme }: JoiningConfig, disk: Disk): Promise<ConnectOptions> {
   if (authFile === null) return {};
-  const [line = ""] = decodeText(await disk.readFile(authFile)).split(/[\r\n]/, 1);
+  const bytes = await disk.readFile(authFile).catch((error: NodeJS.ErrnoException) => {
+    const shown = shownPasswordPath(authFile);
+    throw shown === authFile ? error : new Error(`member.authFile ${shown} cannot be read (${error.code})`);
+  });
+  const [line = ""] = decodeText(bytes).split(/[\r\n]/, 1);
   const colon = line.indexOf(":");
   if (colon < 1) throw new Error(`the first line of ${authFile} (member.authFile) must be user:password`);
   if (authScheme === "digest") return { auth: [{ scheme: "digest", auth: line }] };

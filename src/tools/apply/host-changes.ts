@@ -1,3 +1,4 @@
+import { shownValueOf } from "../../base/shown-path.ts";
 import { type HostFiles, isSecretKey } from "./directory/ensemble-files.ts";
 import { CONFIG_FILE, UNIT_FILE } from "./directory/ensemble-plan.ts";
 import { settingsAmong } from "./host-state.ts";
@@ -27,7 +28,10 @@ export function describeChanges(before: HostFiles, after: HostFiles, names: read
 /** A `key=value` line of zoo.cfg or a unit, as it may be printed. */
 export function withoutSecret(line: string): string {
   const key = line.split("=", 1)[0]!;
-  return isSecretKey(key) || key.trim() === "Environment" ? `${key}=***` : line;
+  const value = line.slice(key.length + 1);
+  const isMisplaced =
+    /(location|path|file|config)$/i.test(key) && value !== "" && shownValueOf(key, value) !== value;
+  return isSecretKey(key) || isMisplaced || key.trim() === "Environment" ? `${key}=***` : line;
 }
 
 export function unitLines(text = ""): UnitLine[] {

@@ -1,4 +1,5 @@
 import { readFile } from "node:fs/promises";
+import { shownPath } from "../../base/shown-path.ts";
 
 /** One long-term key of a principal. */
 export interface KeytabEntry {
@@ -21,7 +22,9 @@ const UNUSED_BYTES = 9;
  */
 export async function readKeys(file: string, principal: string): Promise<KeytabEntry[]> {
   const bytes = await readFile(file).catch(({ code }: NodeJS.ErrnoException) => {
-    throw new Error(`the keytab ${file} cannot be read (${code}). Check its path and its permissions`);
+    throw new Error(
+      `the keytab ${shownPath(file)} cannot be read (${code}). Check its path and its permissions`,
+    );
   });
   const entries = parseKeytab(bytes);
   if (entries === undefined)

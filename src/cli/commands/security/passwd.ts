@@ -3,6 +3,7 @@ import { decodeText } from "../../../base/decode-text.ts";
 import { replaceFileSync } from "../../../base/replace-file.ts";
 import type { Secret } from "../../../base/secret.ts";
 import { FileSyntaxError } from "../../../config/config-error.ts";
+import { digestMd5Problem } from "../../../config/fips-limits.ts";
 import {
   CLIENT_REALM,
   parsePasswordFile,
@@ -51,6 +52,8 @@ export async function passwd(
     }
     const problem = nameProblem(user);
     if (problem !== undefined) return rejected(`${JSON.stringify(user)} cannot be a user: ${problem}`);
+    const unavailable = digestMd5Problem();
+    if (unavailable !== undefined) return rejected(`${unavailable.reason}. ${unavailable.advice}`);
     const password = await readSecret(`New password of ${user}`);
     if (password === undefined) return rejected(`No password: ${file} stays as it is`, ExitCode.unexpected);
     const secret = hashed(user, password.reveal());
