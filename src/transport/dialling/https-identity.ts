@@ -1,5 +1,6 @@
 import { X509Certificate } from "node:crypto";
 import { type ConnectionOptions, checkServerIdentity, createSecureContext } from "node:tls";
+import { clockStepDetector } from "../tls/clock-step.ts";
 import { openClientTls } from "./client-tls.ts";
 import type { TlsConnectionOptions } from "./dial-options.ts";
 import { withNamedFiles } from "./named-files.ts";
@@ -18,12 +19,16 @@ export interface HttpsIdentity extends Pick<ConnectionOptions, "secureContext" |
 }
 
 /** Opening a store is slow on purpose, and monitors call every few seconds. */
-const IDENTITIES = new WeakMap<TlsConnectionOptions, Promise<HttpsIdentity>>();
+const IDENTITIES = new WeakMap<
+  TlsConnectionOptions,
+  { readonly opened: Promise<HttpsIdentity>; hasClockStepped(): boolean }
+>();
 
 /** What a call of an AdminServer can use of a client's TLS options. */
 export function httpsIdentityOf(options: TlsConnectionOptions): Promise<HttpsIdentity> {
-  if (!IDENTITIES.has(options)) IDENTITIES.set(options, open(options));
-  return IDENTITIES.get(options)!;
+  if (IDENTITIES.get(options)?.hasClockStepped() !== false)
+    IDENTITIES.set(options, { opened: open(options), hasClockStepped: clockStepDetector() });
+  return IDENTITIES.get(options)!.opened;
 }
 
 async function open(given: TlsConnectionOptions): Promise<HttpsIdentity> {

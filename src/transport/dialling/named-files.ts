@@ -2,7 +2,8 @@ import { createPrivateKey, X509Certificate } from "node:crypto";
 import { createSecureContext, type SecureContext, type SecureContextOptions } from "node:tls";
 import { HAS_OPENSSL } from "../tls/runtime-checks.ts";
 import { CERTIFICATE_LABEL, pemBlocks, pemText } from "../tls/stores/pem.ts";
-import { fitsRole, isValid, readStores, type Store } from "../tls/stores/read-store.ts";
+import { enabledStarts, withOnly } from "../tls/stores/pem-markers.ts";
+import { fitsRole, isValid, readStores, type Store, StoreError } from "../tls/stores/read-store.ts";
 import type { TlsConnectionOptions } from "./dial-options.ts";
 import { certificatesIn } from "./runtime-anchors.ts";
 
@@ -71,15 +72,19 @@ function suitsClient(own: X509Certificate): boolean {
   return isValid(own, Date.now()) && fitsRole(own, "client");
 }
 
-async function trustedIn(trustStore: Store): Promise<string> {
-  // OpenSSL does not trust a CA that has been commented out.
-  const text = pemText(trustStore.bytes)?.replace(/^[ \t]*#.*$/gm, "");
-  if (text === undefined) return (await readStores({ trustStore })).ca!.join("");
+async function trustedIn(trustStore: Source): Promise<string> {
+  const whole = pemText(trustStore.bytes);
+  if (whole === undefined) return (await readStores({ trustStore })).ca!.join("");
+  const text = withOnly(whole, enabledStarts(whole));
   // The blocks themselves are passed on, because OpenSSL's trust settings in them may distrust a CA.
   const blocks = pemBlocks(text, CERTIFICATE_LABEL);
   if (blocks.length > 0 && certificatesIn(text).length === blocks.length) return `${blocks.join("\n")}\n`;
   // OpenSSL reads up to the first damaged certificate.
-  if (beginsWithCertificate(text)) return text;
+  if (beginsWithCertificate(text) || !trustStore.isFile) return text;
+  if (!text.includes("-----BEGIN "))
+    throw new StoreError(
+      `${trustStore.name} cannot be used: there is no certificate in it without a comment mark or other text before BEGIN`,
+    );
   return (await readStores({ trustStore: { ...trustStore, bytes: Buffer.from(text) } })).ca!.join("");
 }
 

@@ -2,7 +2,10 @@ import { readFile } from "node:fs/promises";
 import { isDeepStrictEqual } from "node:util";
 import { extraCaFile } from "../../base/node-internals.ts";
 import { clearTimeout, performance, setTimeout } from "../../base/real-time.ts";
+import { reasonWithoutPath, shownPath } from "../../base/shown-path.ts";
+import { clockStepDetector } from "../tls/clock-step.ts";
 import { pemText } from "../tls/stores/pem.ts";
+import { hasUnfinishedBlock } from "../tls/stores/pem-markers.ts";
 import { type ClientTls, openClientTls } from "./client-tls.ts";
 import { TLS_FILES, type TlsConnectionOptions } from "./dial-options.ts";
 import { withNamedFiles } from "./named-files.ts";
@@ -34,7 +37,13 @@ export async function extraCas(): Promise<Buffer | undefined> {
 class TlsSource {
   readonly #options: TlsConnectionOptions;
   /** Opening a store is slow on purpose, so equal contents are opened once, even if that fails. */
-  #latest: { readonly contents: TlsConnectionOptions; readonly opened: Promise<ClientTls> } | undefined;
+  #latest:
+    | {
+        readonly contents: TlsConnectionOptions;
+        readonly opened: Promise<ClientTls>;
+        hasClockStepped(): boolean;
+      }
+    | undefined;
   #good: ClientTls | undefined;
   /** Connections that begin together share one read. */
   #read: { readonly result: Promise<ClientTls>; readonly beganMs: number } | undefined;
@@ -84,7 +93,7 @@ class TlsSource {
   }
 
   #open(contents: TlsConnectionOptions): Promise<ClientTls> {
-    if (this.#latest !== undefined && isDeepStrictEqual(contents, this.#latest.contents))
+    if (this.#latest?.hasClockStepped() === false && isDeepStrictEqual(contents, this.#latest.contents))
       return this.#latest.opened;
     checkComplete(contents, this.#options, this.#good === undefined);
     if (this.#good !== undefined) checkRestrictions(contents, this.#good.options);
@@ -96,7 +105,7 @@ class TlsSource {
           throw new Error(tls.keyProblem);
         return tls;
       });
-    this.#latest = { contents, opened };
+    this.#latest = { contents, opened, hasClockStepped: clockStepDetector() };
     return this.#latest.opened;
   }
 
@@ -121,7 +130,12 @@ async function contentsOf({ load, warn: _, ...given }: TlsConnectionOptions): Pr
   for (const name of TLS_FILES) {
     const file = files[`${name}File`];
     if (file === undefined || REPLACED_BY[name].some((other) => options[other] !== undefined)) continue;
-    const bytes = await readFile(file);
+    const bytes = await readFile(file).catch((error: NodeJS.ErrnoException) => {
+      if (shownPath(file) === file) throw error;
+      // The system's error has the name in its message, its stack and its `path`.
+      const message = `${name}File ${shownPath(file)} cannot be read: ${reasonWithoutPath(error)}`;
+      throw Object.assign(new Error(message), { code: error.code });
+    });
     // Without `ca`, Node.js would trust the system's CAs.
     if (bytes.length === 0) throw new Error(`${file} is empty`);
     contents[name] = bytes;
@@ -167,11 +181,10 @@ function checkComplete(contents: TlsConnectionOptions, given: TlsConnectionOptio
     for (const part of [contents[name] ?? []].flat()) {
       if (typeof part !== "string" && !(part instanceof Uint8Array)) continue;
       const text = pemText(Buffer.from(part));
-      const count = (marker: RegExp): number => text?.match(marker)?.length ?? 0;
       const isCut =
         text === undefined
           ? part.length === 0 || (file === undefined && PEM_ONLY.includes(name))
-          : count(/-----BEGIN/g) !== count(/-----END [^-\n]+-----/g);
+          : hasUnfinishedBlock(text);
       if (isCut) throw new Error(`${file ?? name} is incomplete`);
     }
   }

@@ -1,4 +1,5 @@
 import type { Clock, Log, Timer } from "../../base/ports.ts";
+import { clockStepDetector } from "./clock-step.ts";
 import { readTlsFiles, type TlsFiles, type TlsMaterial, tlsMaterialOf } from "./tls-material.ts";
 import type { ReadTlsFile, TlsSettings } from "./tls-settings.ts";
 
@@ -28,6 +29,7 @@ export class TlsContext {
   readonly #options: TlsContextOptions;
   #current: TlsMaterial;
   #fingerprint: string;
+  #hasClockStepped: () => boolean;
   #lastProblem: string | undefined;
   #cancelCheck: (() => void) | undefined;
   #isClosed = false;
@@ -44,6 +46,7 @@ export class TlsContext {
     this.#options = options;
     this.#current = current;
     this.#fingerprint = fingerprint;
+    this.#hasClockStepped = clockStepDetector(options.clock);
   }
 
   get current(): TlsMaterial {
@@ -71,10 +74,11 @@ export class TlsContext {
   }
 
   async #reload(reloaded?: Reloaded): Promise<void> {
-    const { settings, readFile, prefix, log } = this.#options;
+    const { settings, readFile, prefix, clock, log } = this.#options;
     const files = await readTlsFiles(settings, readFile);
     this.#lastProblem = undefined;
-    if (files.fingerprint === this.#fingerprint) return;
+    if (files.fingerprint === this.#fingerprint && !this.#hasClockStepped()) return;
+    this.#hasClockStepped = clockStepDetector(clock);
     this.#fingerprint = files.fingerprint;
     const previous = this.#current;
     this.#current = await contextOf(files, this.#options, previous).catch((error) => {

@@ -6,8 +6,9 @@ import {
   type SecureContext,
   type SecureContextOptions,
 } from "node:tls";
-import { decodeText } from "../../base/decode-text.ts";
+import { decodeText, lineCount } from "../../base/decode-text.ts";
 import type { Secret } from "../../base/secret.ts";
+import { reasonWithoutPath, shownPasswordPath, shownPath } from "../../base/shown-path.ts";
 import type { Trust } from "./chain-validation.ts";
 import { certificateExpiries, type Expiry, listExpiries } from "./expiries.ts";
 import { serverKeyProblem, typeProblem } from "./key-fit.ts";
@@ -15,6 +16,7 @@ import { type Negotiation, negotiationOf } from "./negotiation.ts";
 import { revocationLists } from "./revocation.ts";
 import { RevocationList } from "./revocation-status.ts";
 import { pemBlocks, pemText } from "./stores/pem.ts";
+import { blockStarts, hasUnfinishedBlock } from "./stores/pem-markers.ts";
 import {
   anchorWarnings,
   expiryWarnings,
@@ -75,19 +77,23 @@ const CONTEXT_OPTIONS: Omit<SecureContextOptions, "cert"> = {
  */
 export async function readTlsFiles(settings: TlsSettings, readFile: ReadTlsFile): Promise<TlsFiles> {
   const hash = createHash("sha256");
-  const read = async (what: string, path: string): Promise<Uint8Array> => {
+  const read = async (what: string, path: string, shown = shownPath(path)): Promise<Uint8Array> => {
     try {
       const bytes = await readFile(path);
       hash.update(bytes);
       return bytes;
     } catch (cause) {
+      if (shown !== path)
+        throw new StoreError(`${what} ${shown} cannot be read: ${reasonWithoutPath(cause as Error)}`);
       throw new StoreError(`${what}, ${path}, cannot be read: ${(cause as Error).message}`, { cause });
     }
   };
   const store = async (what: string, name: string | null, text?: Secret, passwordPath?: string | null) => {
     if (name === null) return undefined;
     const password = passwordPath
-      ? passwordIn(await read(`the password file of the ${what}`, passwordPath))
+      ? passwordIn(
+          await read(`the password file of the ${what}`, passwordPath, shownPasswordPath(passwordPath)),
+        )
       : text?.reveal();
     return { name, bytes: await read(`the ${what}`, name), password };
   };
@@ -123,6 +129,7 @@ export async function tlsMaterialOf(
     ...expiryWarnings(contents, nowMs),
     ...anchorWarnings(contents, nowMs),
     ...cutOffWarnings(files),
+    ...leadWarnings(files),
   ];
   const negotiation = negotiationOf(settings, prefix, (warning) => warnings.push(warning));
   const key = contents.cert && new X509Certificate(contents.cert).publicKey;
@@ -205,9 +212,24 @@ function lowestSecurityLevel({ ciphers = DEFAULT_CIPHERS, minVersion }: Negotiat
 function cutOffWarnings({ keyStore, trustStore, crlFile }: TlsFiles): string[] {
   return [keyStore, trustStore, crlFile].flatMap((store) => {
     const text = store && pemText(store.bytes);
-    if (!text || text.split("-----BEGIN ").length <= text.split(/-----END [^-]+-----/).length) return [];
+    if (!text || !hasUnfinishedBlock(text)) return [];
     return [`${store.name} is cut off: a block without its END line is ignored. Copy the file again`];
   });
+}
+
+/** Java uses a block with text before BEGIN, and OpenSSL skips it, so an operator may think that it is disabled. */
+function leadWarnings({ keyStore, trustStore, crlFile }: TlsFiles): string[] {
+  const warnings = [keyStore, trustStore, crlFile].flatMap((store) => {
+    const text = (store && pemText(store.bytes)) ?? "";
+    return blockStarts(text)
+      .filter(({ lead }) => lead.trim() !== "")
+      .map(
+        ({ at }) =>
+          `${store!.name} line ${lineCount(text.slice(0, at))} has text before BEGIN, and that block is still used. ` +
+          "To disable it, delete it or put # before its lines",
+      );
+  });
+  return [...new Set(warnings)];
 }
 
 /** The line end and blank lines after the password belong to the file, not to the password. */

@@ -1,5 +1,6 @@
 import { createPrivateKey, X509Certificate } from "node:crypto";
 import { decodeText } from "../../../base/decode-text.ts";
+import { blockStarts, withOnly } from "./pem-markers.ts";
 import { pkcs7Problem, type StoreEntries, WRONG_PASSWORD } from "./store-entries.ts";
 
 /** Decodes a PEM file with any text encoding and line endings. Returns undefined if the file is not PEM. */
@@ -30,11 +31,10 @@ export function readPem(text: string, password: string): StoreEntries {
   };
 }
 
-/** @param label a regular expression */
+/** The blocks that are not commented out. @param label a regular expression */
 export function pemBlocks(text: string, label: string): string[] {
-  return (text.match(new RegExp(`-----BEGIN (${label})-----[^]*?-----END \\1-----`, "g")) ?? []).map(
-    normalizeBlock,
-  );
+  const pattern = new RegExp(`-----BEGIN (${label})-----[^]*?-----END \\1-----`, "g");
+  return (withOnly(text, blockStarts(text)).match(pattern) ?? []).map(normalizeBlock);
 }
 
 /** OpenSSL rejects blank lines, except for the one that must follow the headers of an encrypted key. */
