@@ -6,6 +6,7 @@ import { ConfigError } from "../../config/config-error.ts";
 import { readFileOnDisk } from "../../config/load.ts";
 import { NO_DATA_DIR } from "../../config/resolve/resolve-config.ts";
 import { makeDirectory } from "../../storage/node-directory.ts";
+import { namesOtherConfiguration } from "./other-configuration.ts";
 import type { ScriptEnvironment } from "./script-environment.ts";
 import { dataDirectoriesOf } from "./static-config.ts";
 
@@ -63,12 +64,22 @@ export function isAlive(pid: number): boolean {
 }
 
 /**
- * Whether the process is a Menagerie or Apache ZooKeeper server. The pid in a stale pid file may have been reused by an
- * unrelated program, which must neither block a start nor be stopped. If the command line cannot be read, the process
- * is assumed to be a server.
+ * Whether the process is the server of this configuration. The pid in a stale pid file may have been reused by another
+ * program or another server, which must neither block a start nor be stopped.
+ */
+export function isServerOf(configFile: string, pid: number): boolean {
+  if (!isZooKeeper(pid)) return false;
+  const args =
+    procFile(pid, "cmdline")?.split("\0").filter(Boolean) ?? commandLineByPs(pid)?.trim().split(" ");
+  return !namesOtherConfiguration(args ?? [], `/proc/${pid}/cwd`, configFile);
+}
+
+/**
+ * Whether the process is a Menagerie or Apache ZooKeeper server. If the command line cannot be read, the process is
+ * assumed to be one.
  */
 export function isZooKeeper(pid: number): boolean {
-  if (!isAlive(pid)) return false;
+  if (!isAlive(pid) || isThread(pid)) return false;
   const commandLine = commandLineOf(pid);
   if (commandLine) return SERVER_ARGUMENTS.some((pattern) => pattern.test(commandLine));
   // A server has no command line while it starts or exits, and a thread of the kernel never has one.
@@ -81,6 +92,12 @@ export function isZooKeeper(pid: number): boolean {
 /** A shell with a server's arguments, as with ZOO_NOEXEC, is that server's parent. A signal would end only the shell. */
 export function isShell(pid: number): boolean {
   return /^(\S*\/)?(ba|da)?sh /.test(commandLineOf(pid) ?? "");
+}
+
+/** On Linux, threads take their ids from the same range as processes, and a signal to one ends its whole process. */
+function isThread(pid: number): boolean {
+  const group = /^Tgid:\s*(\d+)/m.exec(procFile(pid, "status") ?? "")?.[1];
+  return group !== undefined && Number(group) !== pid;
 }
 
 function commandLineOf(pid: number): string | undefined {
@@ -99,7 +116,7 @@ function commandLineByPs(pid: number): string | undefined {
   }
 }
 
-function procFile(pid: number, name: "stat" | "cmdline"): string | undefined {
+function procFile(pid: number, name: "stat" | "status" | "cmdline"): string | undefined {
   try {
     return readFileSync(`/proc/${pid}/${name}`, "utf8");
   } catch {

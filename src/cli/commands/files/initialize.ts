@@ -15,7 +15,7 @@ import { isOutOfSpace } from "../../../storage/disk-errors.ts";
 import { makeDirectory } from "../../../storage/node-directory.ts";
 import { createNodeLockSystem } from "../../../storage/node-lock-system.ts";
 import { reportFileProblems } from "../../installation/file-problems.ts";
-import { isZooKeeper, readPid } from "../../installation/pid-file.ts";
+import { isServerOf, readPid } from "../../installation/pid-file.ts";
 import { runningServerOf } from "../../installation/running-server.ts";
 import { configAndArgs, type Variables } from "../../installation/script-environment.ts";
 import { dataDirectoriesOf } from "../../installation/static-config.ts";
@@ -131,7 +131,7 @@ async function reject({ configFile, isForced }: InitializeOptions): Promise<stri
   const { dataDir, dataLogDir } = dataDirectoriesOf(configFile);
   if (dataDir === null) return `Unable to determine dataDir from ${configFile}`;
   const running = readPid(`${dataDir}/zookeeper_server.pid`);
-  if (running !== undefined && isZooKeeper(running))
+  if (running !== undefined && isServerOf(configFile, running))
     return `Process ${running} is serving ${dataDir}; stop it first`;
   const other = await runningServerOf(configFile, respondingHolderOf);
   if (other !== undefined) return `${other.directory} is in use by ${other.name}; stop it first`;

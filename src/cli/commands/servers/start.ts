@@ -5,7 +5,7 @@ import type { Readable } from "node:stream";
 import { respondingHolderOf } from "../../../storage/directory/directory-lock.ts";
 import { isOutOfSpace } from "../../../storage/disk-errors.ts";
 import { fileProblem } from "../../installation/file-problems.ts";
-import { isZooKeeper, pidFileOf, readPid, removePidFile, writePid } from "../../installation/pid-file.ts";
+import { isServerOf, pidFileOf, readPid, removePidFile, writePid } from "../../installation/pid-file.ts";
 import { runningServerOf } from "../../installation/running-server.ts";
 import type { ScriptEnvironment, ServerVerb } from "../../installation/script-environment.ts";
 import { HANGUP_VARIABLE } from "../../process/end-on-signal.ts";
@@ -30,7 +30,7 @@ export const start: ServerVerb = async ({ environment, output }) => {
   output.out("Starting zookeeper ... ");
   const pidFile = pidFileOf(environment);
   const running = readPid(pidFile);
-  if (running !== undefined && isZooKeeper(running)) {
+  if (running !== undefined && isServerOf(environment.configFile, running)) {
     output.out(`already running as process ${running}.\n`);
     return 1;
   }
@@ -56,7 +56,7 @@ export const start: ServerVerb = async ({ environment, output }) => {
     const pid = server.pid ?? 0;
     // A simultaneous start may have written the file. Only the server that gets the data directory replaces that pid.
     const rival = readPid(pidFile);
-    if (rival === undefined || !isZooKeeper(rival)) writePidIfRoom(pidFile, pid);
+    if (rival === undefined || !isServerOf(environment.configFile, rival)) writePidIfRoom(pidFile, pid);
     isUp = await cameUp(server);
     if (isUp && readPid(pidFile) !== pid) writePid(pidFile, pid);
   } catch (error) {

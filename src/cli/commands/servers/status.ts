@@ -4,7 +4,7 @@ import { ConfigError } from "../../../config/config-error.ts";
 import { condition } from "../../../monitor/health/conditions.ts";
 import { printable } from "../../../tools/printable.ts";
 import { queryOverTls, sendFourLetterWord } from "../../../transport/dialling/four-letter-client.ts";
-import { isZooKeeper, pidFileOf, readPid } from "../../installation/pid-file.ts";
+import { isServerOf, pidFileOf, readPid } from "../../installation/pid-file.ts";
 import { runningServerOf, unknownServerWarning, verboseHolderOf } from "../../installation/running-server.ts";
 import type { ScriptEnvironment, ServerVerb } from "../../installation/script-environment.ts";
 import type { Output } from "../../print/output.ts";
@@ -74,7 +74,7 @@ async function explain(
 async function runningServer(environment: ScriptEnvironment, output: Output): Promise<string | undefined> {
   try {
     const pid = readPid(pidFileOf(environment));
-    if (pid !== undefined && isZooKeeper(pid)) return `Process ${pid}`;
+    if (pid !== undefined && isServerOf(environment.configFile, pid)) return `Process ${pid}`;
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error;
   }

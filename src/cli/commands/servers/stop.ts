@@ -5,6 +5,7 @@ import { respondingHolderOf } from "../../../storage/directory/directory-lock.ts
 import { fileProblem } from "../../installation/file-problems.ts";
 import {
   isAlive,
+  isServerOf,
   isShell,
   isZooKeeper,
   pidFileOf,
@@ -44,8 +45,11 @@ export const stop: ServerVerb = async ({ environment, output }) => {
   // A program that embeds a server, or a renamed executable, is recognised only by its lock on the data directory.
   const holdsData = async (): Promise<boolean> =>
     (await runningServerOf(environment.configFile, respondingHolderOf).catch(() => undefined))?.pid === pid;
-  if (pid === undefined || !(isZooKeeper(pid) || (await holdsData()))) {
-    const reason = pid === undefined ? "it names no process" : `process ${pid} is not a server`;
+  if (pid === undefined || !(isServerOf(environment.configFile, pid) || (await holdsData()))) {
+    const reason =
+      pid === undefined
+        ? "it names no process"
+        : `process ${pid} is ${isZooKeeper(pid) ? "the server of another configuration" : "not a server"}`;
     output.err(`${pidFile} is left over: ${reason}\n`);
     try {
       const running = await findServer();
