@@ -50,6 +50,8 @@ export function listMembers(invocation: MemberInvocation): Promise<number> {
     const memberStates = await editor.memberStates();
     const { membership } = memberStates;
     const isHidden = await locator.hasHiddenMembers(memberStates);
+    // From here, a member that is down looks like one that is hidden. Only the leader can tell that one is missing.
+    const votersInSync = isHidden ? await locator.votersInSyncIfFewer(memberStates) : undefined;
     const members = membership.servers.map((server) => {
       const probe = probeOf(memberStates, server.id);
       const zxid = probe.zxid === undefined ? null : zxidText(probe.zxid);
@@ -73,11 +75,18 @@ export function listMembers(invocation: MemberInvocation): Promise<number> {
       address,
     ]);
     const margin = tolerates === null ? "groups or weights decide" : `${tolerates} more may fail`;
-    printResult(invocation, { version, voters, tolerates, members }, [
-      ...formatTable([["ID", "ROLE", "STATE", "ZXID", "ADDRESS"], ...rows]),
-      `Configuration ${version}. Voters: ${voters}; ${isHidden ? "a quorum serves" : margin}.`,
-      ...(isHidden ? [NAME_REACHABLE] : []),
-    ]);
+    printResult(
+      invocation,
+      { version, voters, tolerates, members, ...(votersInSync !== undefined && { votersInSync }) },
+      [
+        ...formatTable([["ID", "ROLE", "STATE", "ZXID", "ADDRESS"], ...rows]),
+        `Configuration ${version}. Voters: ${voters}; ${isHidden ? "a quorum serves" : margin}.`,
+        ...(votersInSync === undefined
+          ? []
+          : [`The ensemble is degraded: the leader has ${votersInSync} of ${voters} voters in sync.`]),
+        ...(isHidden ? [NAME_REACHABLE] : []),
+      ],
+    );
   };
   return editMembers(serverOf(flags, variables), connectOptionsOf(flags, variables), list, {
     matchesById: true,

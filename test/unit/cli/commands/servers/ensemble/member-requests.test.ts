@@ -1,6 +1,7 @@
 import { afterEach, expect, test, vi } from "vitest";
 import { Client } from "../../../../../../src/client/client.ts";
 import type { MemberRequest } from "../../../../../../src/core/members/member-change.ts";
+import { MemberLocator } from "../../../../../../src/monitor/member-locator.ts";
 import { MemberEditor } from "../../../../../../src/server/joining/member-editor.ts";
 import { replacePauses } from "../../../../../support/cli/directories.ts";
 import { runMenagerie } from "../../../../../support/cli/run-menagerie.ts";
@@ -71,3 +72,22 @@ test("list marks only serving members as behind, and does not call the leader of
     /not reachable from here +- .*follower, behind +0x63.*a quorum serves/s,
   );
 });
+
+test.each([
+  [1, 2],
+  [2, undefined],
+])(
+  "list through a leader with %d followers in sync, which are hidden, reports any loss",
+  async (followers, inSync) => {
+    vi.spyOn(MemberLocator.prototype, "word").mockResolvedValue(`zk_synced_followers\t${followers}\n`);
+    const states = statesOf("Vvv");
+    const probes = new Map(states.probes).set(1, { ...states.probes.get(1)!, state: "leader" });
+    vi.spyOn(MemberEditor.prototype, "memberStates").mockResolvedValue({ ...states, probes });
+    const list = (...flags: string[]) =>
+      runMenagerie(["member", "list", "--server", world.server.connectString, ...flags]);
+    expect(JSON.parse((await list("--json")).out).votersInSync).toBe(inSync);
+    expect((await list()).out.includes("degraded: the leader has 2 of 3 voters in sync")).toBe(
+      inSync !== undefined,
+    );
+  },
+);
