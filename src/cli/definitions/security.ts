@@ -94,7 +94,7 @@ const certs = defineCommand({
     certsCommand("renew", {
       summary: "renew certificates",
       details:
-        "A certificate is due in the last third of its lifetime. Keys, passwords and names stay the same. " +
+        "A certificate is due in the last third of its lifetime, or if it is not valid yet. Keys, passwords and names stay the same. " +
         "Renewing the CA also renews all other certificates.",
       args: [{ syntax: "[names...]", description: "the certificates to renew (default: all that are due)" }],
       flags: [daysFlag("the previous period")],

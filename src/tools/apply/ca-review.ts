@@ -3,13 +3,13 @@
 import { join } from "node:path";
 import { shellWords } from "../../base/shell-words.ts";
 import { certificateNames } from "../../transport/tls/client-certificate.ts";
-import { certificatesIn } from "../certs/certified.ts";
+import { certificatesIn, startsAfter } from "../certs/certified.ts";
 import { RolloutStoppedError } from "../rollout/rolling-change.ts";
 import { describeChange } from "./change-record.ts";
 import type { Deployment } from "./deployment.ts";
-import { ADMIN, CERTIFICATE_DAYS } from "./directory/ensemble-plan.ts";
+import { ADMIN, CERTIFICATE_DAYS, folderOf } from "./directory/ensemble-plan.ts";
 import { issueCertificates } from "./directory/host-folders.ts";
-import { type HostState, isInstalled, latestChange } from "./host-state.ts";
+import { type HostState, isInstalled, latestChange, latestWallMs } from "./host-state.ts";
 
 /** The fields that we read in the admin command `connections`. */
 interface Connection {
@@ -59,6 +59,15 @@ export function prepareCertificates(
       `The administrator's certificate in this directory has expired. First run: menagerie certs renew --dir ${shellWords(plan.directory)}`,
     );
   for (const host of hosts) issueCertificates(plan.directory, host);
+  const nowMs = latestWallMs(hosts);
+  for (const { folders } of certificates)
+    for (const name of [ADMIN, ...hosts.map(folderOf)].filter((each) => folders.has(each))) {
+      const { certificate } = folders.find(name);
+      if (startsAfter(certificate, nowMs))
+        throw new RolloutStoppedError(
+          `The certificate in ${join(folders.directory, name)} is not valid before ${certificate.validFrom}. Check this machine's clock, and then run: menagerie certs renew --dir ${shellWords(plan.directory)}`,
+        );
+    }
 }
 
 /** The lines of the plan that name the clients which are connected with a certificate of the previous CA. */

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { isKeyEntry, keyIdOf } from "../../transport/tls/key-entry.ts";
 import { adoptPreviousLists, forgetPrevious, setPrevious, succeedPrevious } from "../certs/ca-replacement.ts";
 import { CertificateFolders, type TrustFiles } from "../certs/certificate-folders.ts";
-import { certificatesIn } from "../certs/certified.ts";
+import { certificatesIn, startsAfter } from "../certs/certified.ts";
 import { CA_FOLDER } from "../certs/file-names.ts";
 import { listsOf, revokedSerialNumbers, revokesAll, usableToMs } from "../certs/revocation-list.ts";
 import { RolloutStoppedError } from "../rollout/rolling-change.ts";
@@ -11,7 +11,7 @@ import type { CaRecord } from "./change-record.ts";
 import type { EnsembleFiles, HostFiles } from "./directory/ensemble-files.ts";
 import { type Authority, CA_DAYS, folderOf } from "./directory/ensemble-plan.ts";
 import type { HostEdit } from "./host-edits.ts";
-import { type HostState, isInstalled, latestChange } from "./host-state.ts";
+import { type HostState, isInstalled, latestChange, latestWallMs } from "./host-state.ts";
 import { mergeRevocations } from "./merge-revocations.ts";
 
 /** How far the replacement of a CA has come. In this order, any two members accept each other at all times. */
@@ -223,8 +223,9 @@ export class HostCertificates {
     const theirs = this.#certificateOf(host);
     const ca = folders.currentCa();
     if (ca === undefined) return;
+    const nowMs = latestWallMs([host]);
     const renewedCa = certificatesIn(host.live[this.#trust]).find(
-      (each) => includesKey([ca], each) && isIssuedBy(each, [ca]) && ageGap(each, ca) > 0,
+      (each) => includesKey([ca], each) && isIssuedBy(each, [ca]) && ageGap(each, ca, nowMs) > 0,
     );
     if (renewedCa !== undefined) folders.adopt(CA_FOLDER, `${renewedCa}`);
     if (theirs === undefined || !isIssuedBy(theirs, this.#ownCas()) || folders.register.isRevoked(theirs))
@@ -234,7 +235,7 @@ export class HostCertificates {
     const isRecorded = host.change?.cas[this.authority.source].issued.includes(line);
     if (!isRecorded || ours?.raw.equals(theirs.raw) || !hasKeyOf(theirs, host.live[this.#keys]!)) return;
     // If this copy knows the host's certificate but lacks its folder, the operator has deleted that to get a new key.
-    const gap = ours === undefined ? 0 : ageGap(theirs, ours);
+    const gap = ours === undefined ? 0 : ageGap(theirs, ours, nowMs);
     const isNewer = isIssuedBy(theirs, [ca]) && (gap > 0 || (gap === 0 && !known.has(line)));
     if (!isNewer && (ours === undefined || !folders.register.isRevoked(ours))) return;
     folders.adopt(name, host.live[this.#keys]!);
@@ -348,9 +349,12 @@ function idsIn(record: CaRecord | undefined): string[] {
   return record === undefined ? [] : [record.current, ...record.replaced];
 }
 
-/** Positive if the first was issued later. */
-function ageGap(first: X509Certificate, second: X509Certificate): number {
-  return Date.parse(first.validFrom) - Date.parse(second.validFrom);
+/** Positive if the first was issued later. A start in the future comes from a wrong clock, and loses to its correction. */
+function ageGap(first: X509Certificate, second: X509Certificate, nowMs: number): number {
+  return (
+    Number(startsAfter(second, nowMs)) - Number(startsAfter(first, nowMs)) ||
+    Date.parse(first.validFrom) - Date.parse(second.validFrom)
+  );
 }
 
 function hasKeyOf(certificate: X509Certificate, keyStore: string): boolean {

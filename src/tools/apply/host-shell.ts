@@ -5,9 +5,12 @@ import type { Variables } from "../../config/environment/assignments.ts";
 import { RolloutStoppedError } from "../rollout/rolling-change.ts";
 import type { HostFiles } from "./directory/ensemble-files.ts";
 import { HOST_SCRIPT } from "./directory/ensemble-plan.ts";
+import { tagged } from "./host-state.ts";
 import { type CommandResult, ShellSession } from "./shell-session.ts";
 
 const SUDO_WITH_PASSWORD = "sudo -S -k -p ''";
+const SWALLOWED_INPUT =
+  "Some versions of sudo, such as sudo-rs before 0.2.7, discard the input behind the password. Upgrade sudo there, or allow it without a password.";
 /** Skips to the first empty line, so that a password which sudo has not read is never taken for a command. */
 const READER = `sh -c 'while IFS= read -r line && [ -n "$line" ]; do :; done; exec sh -s "$1"' - $$`;
 
@@ -48,7 +51,13 @@ export class HostShell {
       throw new RolloutStoppedError(
         `${host}: ${err || `the step "${args[0]}" has failed with exit code ${code}.`}`,
       );
-    return out.split("\n");
+    const lines = out.split("\n");
+    // A shell that receives no script exits with 0 too.
+    if (!tagged(lines, "end").includes(args[0]!))
+      throw new RolloutStoppedError(
+        `${host}: the step "${args[0]}" has not reported its end, so it may not have run.${password === undefined ? "" : ` ${SWALLOWED_INPUT}`}${err && `\n${err}`}`,
+      );
+    return lines;
   }
 
   async close(): Promise<void> {

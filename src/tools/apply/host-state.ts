@@ -20,6 +20,8 @@ export interface HostState extends PlannedServer {
   readonly change: ChangeRecord | undefined;
   /** The other run that is changing this host. */
   readonly lockHolder: string | undefined;
+  /** The host's wall clock when it reported this state. */
+  readonly wallMs?: number | undefined;
   /** The members that the server has stored, which it does once it has had a leader. */
   readonly membership: Membership | undefined;
 }
@@ -53,6 +55,7 @@ export function parseHostState({ id, name }: PlannedServer, lines: readonly stri
     isUnfinished: facts.includes("unfinished"),
     change: changeIn(lines, name),
     lockHolder: tagged(lines, "locked")[0],
+    wallMs: Number(tagged(lines, "time")[0]) * 1000 || undefined,
     membership: members && version ? membershipIn(`${members}\nversion=${version}`) : undefined,
   };
 }
@@ -71,6 +74,14 @@ function changeIn(lines: readonly string[], host: string): ChangeRecord | undefi
 /** The latest change that any of these hosts has. */
 export function latestChange(hosts: readonly Pick<HostState, "change">[]): ChangeRecord | undefined {
   return hosts.flatMap(({ change }) => change ?? []).sort((a, b) => b.timeMs - a.timeMs)[0];
+}
+
+/**
+ * The time after which a certificate's start counts as wrong. The hosts' clocks count too, because an operator's clock
+ * that is behind would otherwise discredit good certificates.
+ */
+export function latestWallMs(hosts: readonly Pick<HostState, "wallMs">[]): number {
+  return Math.max(Date.now(), ...hosts.map(({ wallMs = 0 }) => wallMs));
 }
 
 export function isInstalled({ live }: HostState): boolean {

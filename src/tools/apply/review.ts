@@ -1,3 +1,4 @@
+import { isLoopback } from "../../base/hosts.ts";
 import { isServing } from "../../monitor/health-rules.ts";
 import { releaseOf, type ServerReport } from "../../monitor/server-state.ts";
 import { RolloutStoppedError } from "../rollout/rolling-change.ts";
@@ -255,7 +256,9 @@ function requireSafeSettings({ plan, files }: Deployment, host: HostState): void
   const live = settingsAmong(host.live);
   for (const key of ["dataDir", "dataLogDir"]) {
     const [path = "", used] = [wanted, live].map((settings) => settings.get(key) || settings.get("dataDir"));
-    if (!/^\/[ -[\]-~]+$/.test(path))
+    // The host script knows the path of a local ensemble's directory, and decodes no other escapes.
+    const isInside = isLoopback(host.name) && path.startsWith(`${plan.directory}/`);
+    if (!/^\/[ -[\]-~]+$/.test(isInside ? path.slice(plan.directory.length) : path))
       throw new RolloutStoppedError(`${key} must be an absolute path of ASCII characters.`);
     // The server would start without some of its txns, and vote.
     if (host.hasData && used !== undefined && path !== used)

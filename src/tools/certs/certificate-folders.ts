@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { decodeText } from "../../base/decode-text.ts";
 import { codeOf } from "../../storage/node-errors.ts";
 import { isKeyEntry } from "../../transport/tls/key-entry.ts";
+import { RevocationList } from "../../transport/tls/revocation-status.ts";
 import { CaRegister } from "./ca-register.ts";
 import {
   type Certified,
@@ -168,6 +169,14 @@ export class CertificateFolders {
         [REVOCATION_FILE]: newRevocationList(content, issuer),
       });
     }
+  }
+
+  /** Signs the revocation list again if a wrong clock has dated it in the future. Returns whether it has. */
+  redateList(): boolean {
+    const [list] = listsOf(this.find(CA_FOLDER).certificate, this.#readIfThere(REVOCATION_FILE));
+    if (list === undefined || new RevocationList(list).fromMs <= this.nowMs) return false;
+    this.signLists();
+    return true;
   }
 
   /** The CA that is being replaced, if any. */

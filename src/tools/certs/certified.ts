@@ -64,9 +64,15 @@ export function newKey(): KeyObject {
   return generateKeyPairSync("ec", { namedCurve: "P-256" }).privateKey;
 }
 
-/** The lifetime of a certificate in days. */
+/** The lifetime of a certificate in days. One that a wrong clock has dated after its CA's end has none, and gets a year. */
 export function daysOf({ validFrom, validTo }: X509Certificate): number {
-  return Math.round((Date.parse(validTo) - Date.parse(validFrom) - CLOCKS_APART_MS) / DAY_MS);
+  const days = Math.round((Date.parse(validTo) - Date.parse(validFrom) - CLOCKS_APART_MS) / DAY_MS);
+  return days > 0 ? days : 365;
+}
+
+/** Whether a certificate is not valid yet. Ours are backdated, so either its issuer's clock or this one is wrong. */
+export function startsAfter({ validFrom }: X509Certificate, nowMs: number): boolean {
+  return Date.parse(validFrom) > nowMs;
 }
 
 function hostsOf({ subjectAltName }: X509Certificate): string[] {

@@ -23,7 +23,8 @@ essence() {
     *) cksum <"$1" ;;
   esac
 }
-differ() { [ "$(essence "$1")" != "$(essence "$2")" ]; }
+# Files that cannot be compared count as different.
+differ() { ! first=$(essence "$1") || ! second=$(essence "$2") || [ "$first" != "$second" ]; }
 # The server reloads its certificates, and reads these files only when it starts.
 settings_files() { { for folder in . "$state/applied" "$state/new"; do files_in "$folder"; done; echo "$discarded"; } | grep -v / | sort -u; }
 # An edit on the host may not be in effect yet, so the last installed version counts too.
@@ -56,7 +57,8 @@ check() {
   with_members zoo.cfg >"$stage/zoo.cfg"
   for file in zoo.cfg java.env zookeeper-env.sh; do
     [ -f "$stage/$file" ] || continue
-    names=$(files_in . | grep -vx zoo.cfg) from=$config to=$stage awk '
+    if [ $file = zoo.cfg ]; then written=$config_written; else written=$config; fi
+    names=$(files_in . | grep -vx zoo.cfg) from=$written to=$stage awk '
       BEGIN { count = split(ENVIRON["names"], names) }
       { for (n = 1; n <= count; n++) {
           path = ENVIRON["from"] "/" names[n]

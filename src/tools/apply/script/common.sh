@@ -1,6 +1,11 @@
 # The settings and files that every step works with.
 
 fail() { echo "$*" >&2; exit 1; }
+# In a pipeline or a condition, a missing tool would pass for an empty result.
+require_tools() {
+  for tool; do command -v "$tool" >/dev/null || fail "The command $tool is missing on this host. Install it."; done
+}
+require_tools awk base64 basename cat chmod cksum cmp cp cut date dirname find grep ls mkdir mktemp mv rm sed sleep sort sync tail touch tr wc
 # A step ends by itself when the connection is lost.
 trap '' HUP PIPE
 stage=$(mktemp -d)
@@ -10,7 +15,11 @@ membership='^[[:space:]]*(server[.]|group|weight|peerType|dynamicConfigFile)'
 if [ "$*" = update-certs ]; then
   { grep -avE '^ssl[.](quorum[.])?crl[.]location' "$config/zoo.cfg"; printf '%s\n' "$list_settings"; } >zoo.cfg
 fi
-value_in() { sed -n "s/^[[:space:]]*$2[[:space:]]*=[[:space:]]*//p" "$1" | tail -n 1 | sed 's/[[:space:]]*$//'; }
+value_in() {
+  value=$(sed -n "s/^[[:space:]]*$2[[:space:]]*=[[:space:]]*//p" "$1" | tail -n 1 | sed 's/[[:space:]]*$//')
+  case $value in "$home_written"/*) value=$home${value#"$home_written"} ;; esac
+  printf '%s\n' "$value"
+}
 setting() { value_in zoo.cfg "$1"; }
 data=$(setting dataDir) logs=$(setting dataLogDir) backups=$(setting backup.to)
 [ -n "$logs" ] || logs=$data

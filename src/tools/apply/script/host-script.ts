@@ -1,5 +1,6 @@
 import { hostAndPort, isLoopback } from "../../../base/hosts.ts";
 import { shellWords } from "../../../base/shell-words.ts";
+import { escapeValue } from "../../../config/properties.ts";
 import { FILE_BYTES_MAX } from "../directory/ensemble-files.ts";
 import { AUTHORITIES, type EnsemblePlan, type PlannedServer, pathsOf } from "../directory/ensemble-plan.ts";
 import { revocationSetting } from "../directory/server-files.ts";
@@ -48,6 +49,10 @@ export function hostScript(
     origin: origin ?? "leader",
     seconds: Math.ceil(timeoutSeconds),
     config: configDir,
+    // zoo.cfg has escapes for non-ASCII characters, which a local ensemble's directory may have in its path.
+    config_written: escapeValue(configDir),
+    home: isLoopback(host.name) ? plan.directory : "",
+    home_written: isLoopback(host.name) ? escapeValue(plan.directory) : "",
     file_bytes_max: FILE_BYTES_MAX,
     peers: addresses.join(),
     admin_urls: adminUrls.join(),

@@ -1,10 +1,14 @@
 # Admits one run at a time. The lock names the shell of a connection, so it ends when that run does.
 
 # The shell can outlive an operator's machine that has lost power.
-lock_minutes=15
+lock_seconds=900
 
 is_locked() {
-  [ -n "$(find "$lock" -mmin -$lock_minutes 2>/dev/null)" ] || return
+  [ -f "$lock" ] || return
+  locked_at=$(date -r "$lock" +%s) || fail "The time of $lock cannot be read."
+  # A time far in the future comes from a wrong clock, and must not prolong the lock.
+  age=$(($(date +%s) - locked_at))
+  [ "${age#-}" -lt $lock_seconds ] || return
   read -r pid holder <"$lock" || return
   [ "$holder" != "$run" ] && kill -0 "$pid" 2>/dev/null && ! grep -qs '^State:.Z' "/proc/$pid/status"
 }

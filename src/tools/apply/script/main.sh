@@ -37,7 +37,7 @@ case $1 in show | serves | version | check) ;; *) take_lock ;; esac
 case $1 in
   lock) print_change ;;
   record) record_change ;;
-  version) in_service menagerie --version | sed 's/^/version: /' ;;
+  version) version=$(in_service menagerie --version); echo "version: $version" ;;
   show) show ;;
   serves) if in_service zkServer --config "$config" status 2>&1 | grep -qE '^Mode: (leader|follower|observer)'; then echo "fact: serves"; fi ;;
   check)
@@ -67,3 +67,5 @@ case $1 in
     echo "Server $id is running. Delete this copy of the folder, which contains its keys." ;;
   *) fail "Usage: sh $0" ;;
 esac
+# menagerie apply counts a step only if it prints this line.
+[ "$session" = $$ ] || echo "end: $1"

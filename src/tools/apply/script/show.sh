@@ -20,6 +20,7 @@ show() {
     has_data || data=$(value_in "$config/zoo.cfg" dataDir)
   fi
   print_change
+  echo "time: $(date +%s)"
   if stays_locked; then echo "locked: $holder"; fi
   if has_data; then echo "fact: data"; fi
   if data_files | grep -qvE '^snapshot[.]0([.]|$)'; then echo "fact: txns"; fi

@@ -2,6 +2,7 @@
 
 state=/etc/zookeeper.apply unit=/etc/systemd/system/zookeeper.service lock=/run/zookeeper-apply.run
 PATH=/opt/menagerie/bin:$PATH:/usr/sbin:/sbin
+require_tools chown env findmnt flock getent id setpriv stat systemctl timeout
 service_path=$(systemctl show-environment 2>/dev/null | sed -n 's/^PATH=//p')
 : "${service_path:=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin}"
 [ -x /opt/menagerie/bin/menagerie ] || fail "Menagerie is not installed in /opt/menagerie."

@@ -27,7 +27,11 @@ function shellWith(...typed: string[]) {
     spy.mockImplementation(async (command) =>
       command.includes("id -u")
         ? { code: probeCode, out: "1000\n", err: "no sudo" }
-        : { code: command.includes(`'${password}\n`) ? 0 : 1, out: command, err: "Sorry\nwrong password" },
+        : {
+            code: command.includes(`'${password}\n`) ? 0 : 1,
+            out: `${command}\nend: show`,
+            err: "Sorry\nwrong password",
+          },
     );
     return (await shell.run(host, {}, ["show"])).join("\n");
   };
@@ -64,7 +68,9 @@ test("no password is requested if sudo needs none, or is missing", async () => {
 
 test("a lost connection is opened again for the next step", async () => {
   const shell = new HostShell({ PATH: process.env.PATH }, 300_000, async () => undefined);
-  const run = vi.spyOn(ShellSession.prototype, "run").mockResolvedValue({ code: 0, out: "", err: "" });
+  const run = vi
+    .spyOn(ShellSession.prototype, "run")
+    .mockResolvedValue({ code: 0, out: "end: show", err: "" });
   onTestFinished(() => {
     run.mockRestore();
     return shell.close();

@@ -14,9 +14,9 @@ import {
 import { updateHostFolders } from "../../../../tools/apply/directory/host-folders.ts";
 import { savedPlan } from "../../../../tools/apply/directory/saved-plan.ts";
 import { CertificateFolders } from "../../../../tools/certs/certificate-folders.ts";
-import type { Certified } from "../../../../tools/certs/certified.ts";
+import { type Certified, startsAfter } from "../../../../tools/certs/certified.ts";
 import { CertsError } from "../../../../tools/certs/certs-error.ts";
-import { CA_FOLDER } from "../../../../tools/certs/file-names.ts";
+import { CA_FOLDER, REVOCATION_FILE } from "../../../../tools/certs/file-names.ts";
 import type { Output } from "../../../print/output.ts";
 import { withExitCode } from "../../init/directory-errors.ts";
 import { clientSettings, serverSettings } from "./settings-text.ts";
@@ -151,9 +151,13 @@ function client({ folders, ensemble, args: [name = ""], options, print }: Call):
 /** Renews the named certificates, or all that are due. */
 function renew(call: Call): void {
   const { ensemble, nowMs, print } = call;
+  if (call.args.length === 0) for (const folders of call.authorities) requireStartedCa(folders, call);
   const results = issuersOf(call).map(([folders, args]) => renewIn({ ...call, folders, args }));
   const renewed = results.flatMap((result) => result.renewed);
-  if (renewed.length === 0) print("No certificate is due.");
+  const redated = call.args.length === 0 ? call.authorities.filter((each) => each.redateList()) : [];
+  for (const { directory } of redated)
+    print(`${join(directory, CA_FOLDER, REVOCATION_FILE)} was dated in the future, and is signed again.`);
+  if (renewed.length + redated.length === 0) print("No certificate is due.");
   else if (ensemble === undefined) print("Copy the new files to the machines that they are for.");
   else {
     const clients = renewed
@@ -166,9 +170,20 @@ function renew(call: Call): void {
       );
     if (renewed.some(({ name }) => name === ADMIN))
       print("Import the administrator's new keystore.p12 into your browser.");
-    if (renewed.some(({ use }) => use !== "client")) print(updateHostFolders(ensemble, nowMs).join("\n"));
+    if (redated.length > 0 || renewed.some(({ use }) => use !== "client"))
+      print(updateHostFolders(ensemble, nowMs).join("\n"));
   }
   if (call.args.length === 0) warn(results.flatMap(({ problems }) => problems));
+}
+
+/** With a clock that was reset, everything seems to start in the future, and a renewal would issue expired certificates. */
+function requireStartedCa(folders: CertificateFolders, { options, nowMs }: Call): void {
+  const { certificate } = folders.find(CA_FOLDER);
+  if (startsAfter(certificate, nowMs))
+    throw new CertsError(
+      `the CA is not valid before ${certificate.validFrom}, and this machine's time is ${new Date(nowMs).toUTCString()}. ` +
+        `Nothing was renewed. If that time is right, run: ${shellWords("menagerie", "certs", "renew", CA_FOLDER, "--dir", options.dir)}`,
+    );
 }
 
 function renewIn({ folders, authorities, args: names, options, nowMs, print }: Call): {
@@ -286,9 +301,7 @@ function list({ folders, ensemble, args: [name], options, nowMs, print }: Call):
   const { found, problems } =
     name === undefined ? everybody(folders) : { found: [folders.find(name)], problems: [] };
   const rows = found.map((one) => {
-    const hasExpired = Date.parse(one.certificate.validTo) < nowMs;
-    const age = hasExpired ? "expired" : isDue(one, nowMs) ? "due" : "";
-    const state = folders.register.isRevoked(one.certificate) ? "revoked" : age;
+    const state = folders.register.isRevoked(one.certificate) ? "revoked" : ageOf(one, nowMs);
     return [one.name, one.use === CA_FOLDER ? "" : one.use, endOf(one), state, one.hosts.join(" ")];
   });
   if (options.json)
@@ -345,9 +358,15 @@ function endOf({ certificate }: Pick<Certified, "certificate">): string {
   return new Date(certificate.validTo).toISOString().slice(0, 10);
 }
 
-function isDue({ certificate: { validFrom, validTo } }: Certified, nowMs: number): boolean {
-  const endMs = Date.parse(validTo);
-  return endMs - nowMs < DUE * (endMs - Date.parse(validFrom));
+function ageOf(one: Certified, nowMs: number): string {
+  if (startsAfter(one.certificate, nowMs)) return "not yet valid";
+  if (Date.parse(one.certificate.validTo) < nowMs) return "expired";
+  return isDue(one, nowMs) ? "due" : "";
+}
+
+function isDue({ certificate }: Certified, nowMs: number): boolean {
+  const endMs = Date.parse(certificate.validTo);
+  return startsAfter(certificate, nowMs) || endMs - nowMs < DUE * (endMs - Date.parse(certificate.validFrom));
 }
 
 function daysIn(text: string | undefined): number | undefined {

@@ -1,4 +1,4 @@
-import { chmodSync, readdirSync, rmSync, statSync, utimesSync } from "node:fs";
+import { chmodSync, readdirSync, rmSync, statSync, symlinkSync, utimesSync } from "node:fs";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { parseHostState } from "../../../../../src/tools/apply/host-state.ts";
 import { serviceVariables } from "../../../../../src/tools/apply/service-variables.ts";
@@ -79,6 +79,7 @@ describe.skipIf(process.platform === "win32")("the host script", () => {
     expect(await step("revert")).toContain("log: the last line");
     expect(stateIn(await step("show"))).toEqual({
       ...before,
+      wallMs: expect.any(Number),
       live: { ...before.live, "tls/crl.pem": "2", "quorum-tls/crl.pem": "2" },
     });
   });
@@ -128,6 +129,52 @@ describe.skipIf(process.platform === "win32")("the host script", () => {
     await first.step("record", { ".change-time": "7\n", ".change.json": "{}" });
     expect(await first.step("lock")).toContain(`change: ${btoa("{}")}`);
     await expect(first.step("update-certs")).rejects.toThrow("has a later change");
+  });
+
+  test("does not believe a lock that is dated far in the future", async () => {
+    const { connect, root } = scriptHost();
+    await connect().step("lock");
+    const dateLock = (aheadSeconds: number) => {
+      const time = Date.now() / 1000 + aheadSeconds;
+      utimesSync(`${root}/run/zookeeper-apply.run`, time, time);
+    };
+    dateLock(600);
+    expect(stateIn(await connect().step("show")).lockHolder).toBe("run 1");
+    dateLock(365 * 86_400);
+    expect(stateIn(await connect().step("show")).lockHolder).toBeUndefined();
+  });
+
+  test("counts no step that a sudo has swallowed", async () => {
+    const { connect, write } = scriptHost();
+    write("bin/id", "#!/bin/sh\necho 1000\n");
+    write("bin/sudo", '#!/bin/sh\nshift; [ "$1" != -k ] || exit 0; cat >/dev/null; exec "$@"\n');
+    await expect(connect().step("certificates")).rejects.toThrow(
+      'zk1.invalid: the step "certificates" has not reported its end',
+    );
+  });
+
+  test.each(["cksum", "find", "findmnt"])("stops if the host lacks %s", async (tool) => {
+    const { connect, root } = scriptHost();
+    rmSync(`${root}/bin/${tool}`, { force: true });
+    const known = new Set([tool, ...readdirSync(`${root}/bin`)]);
+    for (const folder of ["/usr/bin", "/bin"])
+      for (const name of readdirSync(folder).filter((each) => !known.has(each))) {
+        known.add(name);
+        symlinkSync(`${folder}/${name}`, `${root}/bin/${name}`);
+      }
+    await expect(connect({}, { PATH: `${root}/bin` }).step("check")).rejects.toThrow(
+      `The command ${tool} is missing`,
+    );
+  });
+
+  test("restarts if the settings cannot be compared", async () => {
+    const { connect, write } = scriptHost();
+    const { step } = connect();
+    await step("install");
+    await step("commit");
+    expect(await step("check")).not.toContain("fact: restart");
+    write("bin/cksum", "#!/bin/sh\nexit 1\n");
+    expect(await step("check", { "zoo.cfg": "tickTime=1" })).toContain("fact: restart");
   });
 
   test("says why a host is lost, even if ssh ends silently during a step", async () => {
