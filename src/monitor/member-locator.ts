@@ -1,7 +1,7 @@
 import { listedMembers } from "../admin/listed-members.ts";
 import { formatAddress, type ServerAddress } from "../client/connect-string.ts";
 import type { ConnectOptions } from "../client/options.ts";
-import { type MemberStates, probeOf, voterIds } from "../core/members/member-change.ts";
+import { type MemberStates, probeOf } from "../core/members/member-change.ts";
 import { type Members, sameQuorumAddresses } from "../core/quorum/membership.ts";
 import type { EnsembleListing } from "../protocol/admin-location.ts";
 import { ignoreFailure, pairsOf } from "./commands.ts";
@@ -58,15 +58,6 @@ export class MemberLocator {
       return { role: state === "not serving" ? ("looking" as const) : state, numbers };
     });
     return hasHiddenMembers(await Promise.all(readings));
-  }
-
-  /** The number of voters that the leader has in sync, if it can be reached and reports fewer than all. */
-  async votersInSyncIfFewer(states: MemberStates): Promise<number | undefined> {
-    const leader = states.membership.servers.find(({ id }) => probeOf(states, id).state === "leader");
-    const mntr = leader && (await this.word(leader.id, states.membership, "mntr"));
-    const followers = /^zk_synced_followers\t(\d+)/m.exec(mntr ?? "")?.[1];
-    const inSync = Number(followers) + 1;
-    return inSync < voterIds(states.membership).length ? inSync : undefined;
   }
 
   /** A connect string may also name a server of another ensemble, which has the same ids and even the same hosts. */

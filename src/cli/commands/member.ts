@@ -8,6 +8,7 @@ import {
   failuresTolerated,
   isInSync,
   type MemberRequest,
+  type MemberStates,
   probeOf,
   voterIds,
 } from "../../core/members/member-change.ts";
@@ -51,7 +52,7 @@ export function listMembers(invocation: MemberInvocation): Promise<number> {
     const { membership } = memberStates;
     const isHidden = await locator.hasHiddenMembers(memberStates);
     // From here, a member that is down looks like one that is hidden. Only the leader can tell that one is missing.
-    const votersInSync = isHidden ? await locator.votersInSyncIfFewer(memberStates) : undefined;
+    const votersInSync = isHidden ? await votersInSyncIfFewer(memberStates, locator) : undefined;
     const members = membership.servers.map((server) => {
       const probe = probeOf(memberStates, server.id);
       const zxid = probe.zxid === undefined ? null : zxidText(probe.zxid);
@@ -91,6 +92,17 @@ export function listMembers(invocation: MemberInvocation): Promise<number> {
   return editMembers(serverOf(flags, variables), connectOptionsOf(flags, variables), list, {
     matchesById: true,
   });
+}
+
+/** The number of voters that the leader has in sync, if it can be reached and reports fewer than all. */
+async function votersInSyncIfFewer(
+  states: MemberStates,
+  locator: MemberLocator,
+): Promise<number | undefined> {
+  const leader = states.membership.servers.find(({ id }) => probeOf(states, id).state === "leader");
+  const mntr = leader && (await locator.word(leader.id, states.membership, "mntr"));
+  const inSync = Number(/^zk_synced_followers\t(\d+)/m.exec(mntr ?? "")?.[1]) + 1;
+  return inSync < voterIds(states.membership).length ? inSync : undefined;
 }
 
 /** `menagerie member add`. */
