@@ -12,6 +12,8 @@ const BACKLOG_SHARE = 1 / 2;
 const BACKLOG_WINDOW_SHARE = 1 / 8;
 /** The time between two measurements while reads wait. */
 const POLL_MS = 5;
+/** One of this many turns begins with the oldest read. */
+const OLDEST_FIRST_TURNS = 4;
 /** If no read has had room for this long, the pending output belongs to clients that do not read. */
 export const STALL_MS = 1000;
 /** Such a client is closed after this many stalls at the critical level. Nothing else frees the kernel's buffers. */
@@ -37,8 +39,8 @@ interface Waiter {
 }
 
 /**
- * Tells back pressure how much more output fits into the memory, and resumes the reads that have had to wait, oldest
- * first (docs/internals/flow-control.md).
+ * Tells back pressure how much more output fits into the memory, and resumes the reads that have had to wait
+ * (docs/internals/flow-control.md).
  */
 export class OutputRoom implements OutputBudget {
   roomBytes: number = Number.POSITIVE_INFINITY;
@@ -52,6 +54,8 @@ export class OutputRoom implements OutputBudget {
   /** What is left of the output that was pending at the last stall: all of it, and the part in backlogs. */
   #stuck = { bytes: 0, backlogBytes: 0 };
   #stalledMs = 0;
+  /** How often there has been room for waiting reads. */
+  #turns = 0;
   #isPolling = false;
   #hasSent = true;
 
@@ -121,11 +125,21 @@ export class OutputRoom implements OutputBudget {
     if (leftBytes > 0 || this.#waiters.size === 0) this.#stalledMs = 0;
     else if (this.#stalledMs % STALL_MS === 0) this.onExhaustion();
     if (leftBytes <= 0) return;
-    for (const [connection, { bytes }] of [...this.#waiters].sort(([, a], [, b]) => a.sinceMs - b.sinceMs)) {
+    for (const [connection, { bytes }] of this.#queue()) {
       this.resume(connection);
       leftBytes -= bytes;
       if (leftBytes <= 0) return;
     }
+  }
+
+  /**
+   * The smallest read goes first, because a client beside the server would otherwise wait until a slow link has taken
+   * everything that was requested before. At regular turns the oldest one does, or small reads could starve it.
+   */
+  #queue(): [ConnectionId, Waiter][] {
+    const waiters = [...this.#waiters].sort(([, a], [, b]) => a.sinceMs - b.sinceMs);
+    const oldest = waiters.splice(0, ++this.#turns % OLDEST_FIRST_TURNS === 0 ? 1 : 0);
+    return [...oldest, ...waiters.sort(([, a], [, b]) => a.bytes - b.bytes)];
   }
 
   /**

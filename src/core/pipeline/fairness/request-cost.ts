@@ -7,7 +7,7 @@ import type { TxnBody } from "../../../protocol/txn.ts";
 import type { DataTree } from "../../tree/data-tree.ts";
 import { NO_NODE } from "../../tree/tree-types.ts";
 import type { Request } from "../connections/connection.ts";
-import { firstPathOf } from "./request-paths.ts";
+import { firstPathOf, partsOfRequest, type RequestPart } from "./request-paths.ts";
 
 const READ_MICROS = 1;
 const CHANGE_MICROS = 4;
@@ -22,9 +22,11 @@ const WRITTEN_BYTES_PER_MICRO = 512;
 const PATH_BYTES_PER_MICRO = 48;
 /** Replies that are encoded znode by znode. */
 const ENCODED_BYTES_PER_MICRO = 256;
-/** A typical name in a list, and the guess for a read of many znodes. */
+/** A typical name in a list, and the guess for a list with data or with descendants. */
 const CHILD_BYTES = 32;
 const UNKNOWN_REPLY_BYTES = 64 * 1024;
+/** The header and the stat of one result of a multi-read. */
+const PART_BYTES = 81;
 
 /** The cost of a read that visited this many znodes besides its own. */
 export function readCost({ operation, frame }: Request, replyBytes: number, visits: number): number {
@@ -64,11 +66,11 @@ function changesOf(body: TxnBody): number {
 export function expectedCost(request: Request, tree: DataTree): number {
   switch (request.operation.type) {
     case OpCode.getData:
-      return readCost(request, sizeOf(request, tree, "dataLength"), 0);
+      return readCost(request, sizeAt(firstPathOf(request), tree, "dataLength"), 0);
     case OpCode.getChildren:
     case OpCode.getChildren2:
     case OpCode.filteredList:
-      return readCost(request, 0, sizeOf(request, tree, "numChildren"));
+      return readCost(request, 0, sizeAt(firstPathOf(request), tree, "numChildren"));
     case OpCode.multiRead:
     case OpCode.getAllChildrenNumber:
     case OpCode.getEphemerals:
@@ -83,25 +85,30 @@ export function expectedCost(request: Request, tree: DataTree): number {
 
 /** Estimates the size of a reply before its read runs. */
 export function expectedReplyBytes(request: Request, tree: DataTree): number {
-  switch (request.operation.type) {
+  const { type } = request.operation;
+  if (type !== OpCode.multiRead) return expectedPartBytes({ type, path: firstPathOf(request) }, tree);
+  return partsOfRequest(request).reduce((sum, part) => sum + PART_BYTES + expectedPartBytes(part, tree), 0);
+}
+
+function expectedPartBytes({ type, path }: RequestPart, tree: DataTree): number {
+  switch (type) {
     case OpCode.getData:
-      return sizeOf(request, tree, "dataLength");
+      return sizeAt(path, tree, "dataLength");
     case OpCode.getChildren:
     case OpCode.getChildren2:
     case OpCode.getChildrenPaginated:
     case OpCode.filteredList:
-      return sizeOf(request, tree, "numChildren") * CHILD_BYTES;
-    case OpCode.multiRead:
+      return sizeAt(path, tree, "numChildren") * CHILD_BYTES;
     case OpCode.listWithData:
     case OpCode.listRecursive:
+    case undefined:
       return UNKNOWN_REPLY_BYTES;
     default:
       return 0;
   }
 }
 
-function sizeOf(request: Request, tree: DataTree, size: "dataLength" | "numChildren"): number {
-  const path = firstPathOf(request);
+function sizeAt(path: string | undefined, tree: DataTree, size: "dataLength" | "numChildren"): number {
   const node = path === undefined ? NO_NODE : tree.lookup(path);
   return node === NO_NODE ? 0 : tree[size](node);
 }

@@ -20,15 +20,15 @@ function server(process: number, socket = 0, backlog = 0, unshared = backlog) {
     clock,
   );
   const served: number[] = [];
-  /** A client that asks for 1 MiB, and leaves it in the kernel. */
-  const read = (id: number, sinceMs = id): void => {
-    if (room.roomBytes <= 0 && room.delays(id, MIB, 0, sinceMs)) {
-      room.whenResumed(id, () => read(id, sinceMs));
+  /** A client that leaves its reply in the kernel. */
+  const read = (id: number, sinceMs = id, mib = 1): void => {
+    if (room.roomBytes <= 0 && room.delays(id, mib * MIB, 0, sinceMs)) {
+      room.whenResumed(id, () => read(id, sinceMs, mib));
       return;
     }
     served.push(id);
-    state.socket++;
-    room.sent(MIB);
+    state.socket += mib;
+    room.sent(mib * MIB);
   };
   room.check();
   return { state, clock, room, served, read };
@@ -73,6 +73,26 @@ test("a fan-out over a slow link stays at 80 %, and the oldest read runs first",
     state.socket -= 3;
   }
   expect(served.slice(155, 158)).toEqual([155, 499, 156]);
+});
+
+test("a small read does not wait behind the large ones that came before it", async () => {
+  const { state, clock, served, read } = server(100);
+  for (let id = 0; id < 500; id++) read(id);
+  read(500, 500, 1 / 32);
+  state.socket--;
+  await clock.advance(10);
+  expect(served.slice(156, 158)).toEqual([500, 156]);
+});
+
+test("a large read is served although smaller ones could take all the room", async () => {
+  const { state, clock, served, read } = server(100, 156);
+  read(0);
+  for (let id = 1; id < 500; id++) read(id, id, 1 / 32);
+  for (let turn = 0; turn < 4; turn++) {
+    state.socket -= 1 / 8;
+    await clock.advance(10);
+  }
+  expect(served.indexOf(0)).toBe(12);
 });
 
 test("clients that do not read delay a healthy one only once", async () => {

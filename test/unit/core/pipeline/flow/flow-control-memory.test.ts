@@ -9,7 +9,7 @@ import {
   LARGE_READ,
 } from "../../../../support/flow/flow-delays.ts";
 import { FlowScene, ROUTES } from "../../../../support/flow/flow-scene.ts";
-import { create, getData } from "../../../../support/wire/requests.ts";
+import { create, getData, multiRead } from "../../../../support/wire/requests.ts";
 
 describe.each(ROUTES)("%s", (route) => {
   async function short(): Promise<FlowScene> {
@@ -41,6 +41,14 @@ describe.each(ROUTES)("%s", (route) => {
     client.send(create("/small"));
     await clock.advance(20);
     expect(client.replies).toEqual(client.requests);
+  });
+
+  it("a multi-read waits only if its results are large", async () => {
+    const { client, clock } = await short();
+    client.send(multiRead(getData("/"), getData("/missing")));
+    client.send(multiRead(getData("/"), getData("/large")));
+    await clock.advance(20);
+    expect(client.replies).toEqual(client.requests.slice(0, -1));
   });
 
   it("a client that pings hears the server, and gets all replies in order", async () => {
