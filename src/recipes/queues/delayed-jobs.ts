@@ -1,4 +1,3 @@
-import { TIMEOUT_MS_MAX } from "../../base/real-time.ts";
 import type { Client, GapEvent, Watch, WatchEvent } from "../../client/index.ts";
 import { nameOf, parentOf } from "../../protocol/path.ts";
 import { CollisionBackoff } from "../shared/collision-backoff.ts";
@@ -13,6 +12,8 @@ import { DELAYED_NAME } from "./worker-layout.ts";
 
 /** The most events that are kept while the worker is busy. */
 const EVENTS_MAX = 10_000;
+/** Timers do not follow a step of the wall clock, so a waiting worker reads that clock again at this interval. */
+const CLOCK_CHECK_MS = 10_000;
 
 /** `entry-<ppp>-<due>-<seq>`, which sorts by priority and then by the time at which a job is due. */
 export function delayedLayout(dueMs = 0): QueueLayout {
@@ -85,18 +86,22 @@ export class DelayedJobs {
   async first(deadline: Deadline): Promise<DueJob | undefined> {
     await this.#update(deadline);
     clearTimeout(this.#timer);
-    let waitMs = Number.POSITIVE_INFINITY;
+    let nextDueMs = Number.POSITIVE_INFINITY;
     for (let name = this.#names.after(""); name !== undefined; name = this.#names.after(name)) {
       if (this.#locked.has(name) || this.#skipped.has(name)) continue;
       const [, priority, dueMs] = DELAYED_NAME.exec(name)!;
-      const leftMs = Number(dueMs) - Date.now();
-      if (leftMs <= 0) return { name, prefix: priority!, dueMs: Number(dueMs) };
-      waitMs = Math.min(waitMs, leftMs, TIMEOUT_MS_MAX);
+      if (Number(dueMs) <= Date.now()) return { name, prefix: priority!, dueMs: Number(dueMs) };
+      nextDueMs = Math.min(nextDueMs, Number(dueMs));
       // Sorts after all names with this priority.
       name = `${priority}.`;
     }
-    if (Number.isFinite(waitMs)) this.#timer = setTimeout(this.#notify, waitMs);
+    if (Number.isFinite(nextDueMs)) this.#notifyAt(nextDueMs);
     return undefined;
+  }
+
+  #notifyAt(dueMs: number): void {
+    const check = (): void => (Date.now() >= dueMs ? this.#notify() : this.#notifyAt(dueMs));
+    this.#timer = setTimeout(check, Math.max(0, Math.min(dueMs - Date.now(), CLOCK_CHECK_MS)));
   }
 
   async #update(deadline: Deadline): Promise<void> {

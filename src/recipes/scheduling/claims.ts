@@ -4,6 +4,8 @@ export type Claims = readonly (readonly [fromMs: number, toMs: number])[];
 const RANGES_MAX = 64;
 /** A machine whose due time is at most this far ahead of the ensemble's clock agrees with that clock. */
 const SKEW_MS_MAX = 60_000;
+/** A gap that is this many times as wide as the median may be the step of a wrong clock. */
+const WIDE_GAP_FACTOR = 10;
 
 export function isClaimed(claims: Claims, dueMs: number): boolean {
   return claims.some(([fromMs, toMs]) => fromMs <= dueMs && dueMs <= toMs);
@@ -52,6 +54,9 @@ export function withClaim(claims: Claims, dueMs: number, ensembleMs: number): Cl
   // The due times in a closed gap cannot run. That is harmless in the past, and otherwise least harmful in the
   // narrowest gap that lies furthest ahead.
   const gaps = all.slice(1).map(([fromMs], at) => fromMs - all[at]![1]);
-  const at = all[1]![0] <= ensembleMs ? 0 : gaps.lastIndexOf(Math.min(...gaps));
+  // A wide gap stays open. It only seems to be in the past if the ensemble's clock has jumped over it.
+  const medianMs = gaps.toSorted((a, b) => a - b)[gaps.length >> 1]!;
+  const oldest = gaps.findIndex((gapMs) => gapMs <= WIDE_GAP_FACTOR * medianMs);
+  const at = all[oldest + 1]![0] <= ensembleMs ? oldest : gaps.lastIndexOf(Math.min(...gaps));
   return all.toSpliced(at, 2, [all[at]![0], all[at + 1]![1]]);
 }

@@ -159,9 +159,13 @@ export class JobStore {
         awaitedId = before.id;
         continue;
       }
-      if (isSuperseded(before.claims, dueMs, stat.mtime)) return "superseded";
-      if (before.run !== undefined && isEarly(before.claims, dueMs, stat.mtime, before.run.dueMs)) {
-        if (hasCurrentTime) return "early";
+      const isLate = isSuperseded(before.claims, dueMs, stat.mtime);
+      if (
+        isLate ||
+        (before.run !== undefined && isEarly(before.claims, dueMs, stat.mtime, before.run.dueMs))
+      ) {
+        // The mtime may be old, or stem from a clock that has since been corrected, so it is refreshed before a skip.
+        if (hasCurrentTime) return isLate ? "superseded" : "early";
         await this.#rewrite(stored, {}, deadline);
         hasCurrentTime = true;
         continue;

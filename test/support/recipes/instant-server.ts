@@ -24,7 +24,7 @@ function instantClock() {
     last = last.then(() => new Promise((resolve) => process.nextTick(resolve))).then(callback);
   };
   return {
-    now: () => ({ elapsedMs: Date.now() - START_MS, wallMs: Date.now() }),
+    now: () => ({ elapsedMs: performance.now(), wallMs: Date.now() }),
     runUntil: (work: Promise<unknown>) => work,
     soon,
     after(delayMs: number, callback: () => void) {
