@@ -1,6 +1,7 @@
 import type { Instant } from "../../base/ports.ts";
 import type { DataTree } from "./data-tree.ts";
 import type { NodeRef } from "./tree-types.ts";
+import { ZnodeAges } from "./znode-ages.ts";
 
 /** How many znodes one step examines. This keeps a step well under a millisecond. */
 const SLICE_ZNODES = 1000;
@@ -31,11 +32,10 @@ export interface ContainerReaperOptions {
 export function isReapable(
   tree: DataTree,
   row: NodeRef,
-  wallMs: number,
+  ageMs: number,
   maxNeverUsedIntervalMs: number,
 ): boolean {
   if (tree.numChildren(row) > 0) return false;
-  const ageMs = wallMs - tree.mtime(row);
   switch (tree.ownerKind(row)) {
     case "container":
       return tree.cversion(row) > 0 || (maxNeverUsedIntervalMs !== 0 && ageMs > maxNeverUsedIntervalMs);
@@ -55,22 +55,26 @@ export function isReapable(
 export class ReapableScan {
   readonly #tree: DataTree;
   readonly #maxNeverUsedIntervalMs: number;
+  readonly #ages: ZnodeAges;
   readonly #rows: Iterator<NodeRef>;
   /** How many of the examined znodes were not deletable. */
   kept = 0;
 
-  constructor(tree: DataTree, maxNeverUsedIntervalMs: number) {
+  constructor(tree: DataTree, maxNeverUsedIntervalMs: number, ages: ZnodeAges = new ZnodeAges(tree)) {
     this.#tree = tree;
+    this.#ages = ages;
     this.#maxNeverUsedIntervalMs = maxNeverUsedIntervalMs;
     this.#rows = rowsOf(tree);
   }
 
   /** Examines up to `count` znodes and adds the deletable paths to `found`. Returns false when the scan is finished. */
-  collect(count: number, wallMs: number, found: string[]): boolean {
+  collect(count: number, now: Instant, found: string[]): boolean {
     for (let i = 0; i < count; i++) {
       const next = this.#rows.next();
       if (next.done === true) return false;
-      if (isReapable(this.#tree, next.value, wallMs, this.#maxNeverUsedIntervalMs)) {
+      if (
+        isReapable(this.#tree, next.value, this.#ages.ageMs(next.value, now), this.#maxNeverUsedIntervalMs)
+      ) {
         found.push(this.#tree.pathOf(next.value));
       } else this.kept++;
     }
@@ -91,6 +95,7 @@ function* rowsOf(tree: DataTree): Iterator<NodeRef> {
 export class ContainerReaper {
   readonly #tree: DataTree;
   readonly #options: ContainerReaperOptions;
+  readonly #ages: ZnodeAges;
   readonly #spacingMs: number;
   #scan: ReapableScan | undefined;
   #found: string[] = [];
@@ -103,6 +108,7 @@ export class ContainerReaper {
   constructor(tree: DataTree, options: ContainerReaperOptions, now: Instant) {
     this.#tree = tree;
     this.#options = options;
+    this.#ages = new ZnodeAges(tree);
     this.#spacingMs = options.maxPerMinute >= UNLIMITED_PER_MINUTE ? 0 : MINUTE_MS / options.maxPerMinute;
     this.#nextRoundMs = now.elapsedMs + options.containerCheckIntervalMs;
     this.#nextDeletionMs = now.elapsedMs;
@@ -134,7 +140,7 @@ export class ContainerReaper {
   #lookFurther(now: Instant): void {
     if (this.#scan === undefined) {
       if (now.elapsedMs < this.#nextRoundMs) return;
-      this.#scan = new ReapableScan(this.#tree, this.#options.maxNeverUsedIntervalMs);
+      this.#scan = new ReapableScan(this.#tree, this.#options.maxNeverUsedIntervalMs, this.#ages);
       this.#roundStartMs = now.elapsedMs;
       // Schedule from the planned time rather than from now, so that rounds do not drift. Missed rounds are skipped.
       const { containerCheckIntervalMs } = this.#options;
@@ -144,7 +150,10 @@ export class ContainerReaper {
     }
     this.#found = [];
     this.#handled = 0;
-    if (!this.#scan.collect(SLICE_ZNODES, now.wallMs, this.#found)) this.#scan = undefined;
+    if (!this.#scan.collect(SLICE_ZNODES, now, this.#found)) {
+      this.#scan = undefined;
+      this.#ages.mark(now.elapsedMs);
+    }
     this.#nextDeletionMs = Math.max(this.#nextDeletionMs, now.elapsedMs);
   }
 
@@ -155,7 +164,11 @@ export class ContainerReaper {
       const path = this.#found[this.#handled++]!;
       // Check again, because the znode may have been modified or given a child since the scan.
       const row = this.#tree.lookup(path);
-      if (row < 0 || !isReapable(this.#tree, row, now.wallMs, this.#options.maxNeverUsedIntervalMs)) continue;
+      if (
+        row < 0 ||
+        !isReapable(this.#tree, row, this.#ages.ageMs(row, now), this.#options.maxNeverUsedIntervalMs)
+      )
+        continue;
       due.push(path);
       this.#nextDeletionMs += this.#spacingMs;
     }

@@ -68,6 +68,7 @@ export class RulePolicy {
     return (
       database.rulesVersion === this.#version &&
       stats.limitRules === this.#local &&
+      turn.wallMs >= this.#set.validFromMs &&
       turn.wallMs < this.#set.validUntilMs
     );
   }

@@ -25,6 +25,8 @@ export class RuleSet {
   readonly rules: readonly ActiveRule[];
   readonly damaged: readonly RuleZnode[];
   readonly expired: readonly RuleZnode[];
+  /** When the last of `expired` did so. It applies again if a clock that was ahead is set back before that time. */
+  readonly validFromMs: number;
   /** When the next rule expires, on the wall clock. */
   readonly validUntilMs: number;
   /** The entries of the root's ACL that can make a client an administrator. */
@@ -54,6 +56,10 @@ export class RuleSet {
     });
     this.damaged = znodes.filter(({ rule }) => rule === undefined);
     this.expired = znodes.filter((znode) => expiryOf(znode) <= wallMs);
+    this.validFromMs = this.expired.reduce(
+      (max, znode) => Math.max(max, expiryOf(znode)),
+      Number.NEGATIVE_INFINITY,
+    );
     this.validUntilMs = current.reduce(
       (min, znode) => Math.min(min, expiryOf(znode)),
       Number.POSITIVE_INFINITY,

@@ -24,7 +24,7 @@ const reapable = (
   path: string,
   wallMs: number,
   neverUsedMs = NEVER_USED_MS,
-) => isReapable(tree, tree.lookup(path), wallMs, neverUsedMs);
+) => isReapable(tree, tree.lookup(path), wallMs - tree.mtime(tree.lookup(path)), neverUsedMs);
 
 describe("isReapable (client-protocol 4.5)", () => {
   it("is true for an empty container that once had a child", () => {
@@ -80,12 +80,12 @@ describe("ReapableScan", () => {
     for (let i = 0; i < 50; i++) apply(tree, 200 + i, containerBody(`/c${i}`), { time: 0 });
     const scan = new ReapableScan(tree, 1);
     const found: string[] = [];
-    expect(scan.collect(30, 10, found)).toBe(true);
+    expect(scan.collect(30, { wallMs: 10, elapsedMs: 0 }, found)).toBe(true);
     expect(found).toHaveLength(30);
     apply(tree, 300, deleteBody("/t99"));
     apply(tree, 301, ttlBody("/late", 1), { time: 0 });
     let slices = 1;
-    while (scan.collect(30, 10, found)) slices++;
+    while (scan.collect(30, { wallMs: 10, elapsedMs: 0 }, found)) slices++;
     expect(slices).toBe(5);
     expect(found).toHaveLength(150);
     expect(new Set(found).size).toBe(150);
@@ -208,4 +208,21 @@ describe("a reaper with expired znodes", () => {
     reaper.step(instant(1000));
     expect(reaper.overdue(1000)).toBe(2500);
   });
+});
+
+it("a TTL znode with a date in the future gets its whole TTL on the monotonic clock, from each change", () => {
+  const tree = newTree();
+  for (const [at, path] of ["/kept", "/renewed"].entries())
+    apply(tree, at + 1, ttlBody(path, 2500), { time: 1e12 });
+  const options = { containerCheckIntervalMs: 1000, maxPerMinute: 2 ** 31, maxNeverUsedIntervalMs: 0 };
+  const reaper = new ContainerReaper(tree, options, { elapsedMs: 0, wallMs: 0 });
+  const due = (elapsedMs: number) => reaper.step({ elapsedMs, wallMs: elapsedMs });
+  expect([due(1000), due(2000)]).toEqual([[], []]);
+  apply(tree, 3, setDataBody("/renewed", bytes("x"), 1), { time: 1e12 });
+  expect([due(3000), due(4000), due(5000), due(6000)]).toEqual([
+    [],
+    ["/kept"],
+    ["/kept"],
+    ["/kept", "/renewed"],
+  ]);
 });
