@@ -29,6 +29,8 @@ const FAILURES_MIN = 2;
 
 type Parts = ReadonlyMap<string, Znode | undefined>;
 
+const HOUR_MS = 3_600_000;
+
 /** The parents of items and of their locks. A queue has a second such pair for its delayed jobs. */
 interface Lane {
   readonly items: Znode | undefined;
@@ -252,6 +254,11 @@ function describe(
   const warnings: string[] = [];
   if (oldestTakenSinceMs !== null && wallMs() - oldestTakenSinceMs >= takenMs)
     warnings.push(`A job has not finished after ${ageText(wallMs() - oldestTakenSinceMs)}`);
+  const aheadMs =
+    Math.max(oldestTakenSinceMs ?? 0, earliest(waiting.map((job) => job.addedAtMs)) ?? 0) - wallMs();
+  // Such a date would hide for that long that a job hangs, or that no worker takes any.
+  if (aheadMs >= HOUR_MS)
+    warnings.push(`A job is dated ${ageText(aheadMs)} ahead, so a clock is or was wrong`);
   if (retrying > 0) warnings.push(`${amount(retrying, "job")} waiting for a retry`);
   if (failing > 0) warnings.push(`${amount(failing, "job")} running again after repeated failures`);
   const application: QueueApplication = {

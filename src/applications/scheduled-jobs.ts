@@ -8,6 +8,7 @@ import type { Source, Znode } from "./source.ts";
 import { thresholdMs } from "./thresholds.ts";
 import type { LastRun, Problem } from "./types.ts";
 
+const HOUR_MS = 3_600_000;
 const PARTS: readonly string[] = Object.values(JOB_ZNODES);
 
 /** The last run, with the record that it was read from, and with its lock while it runs. */
@@ -38,6 +39,11 @@ export const scheduledJob: Recogniser = async (source, place, thresholds) => {
   const warnings = isOverrunning ? ["A due time was skipped, because the current run has not ended"] : [];
   if (lastRun !== null && wallMs() - lastRun.startedAtMs >= thresholdMs(thresholds, "lastRun", path))
     warnings.push(`No run has started for ${ageText(wallMs() - lastRun.startedAtMs)}`);
+  // Such a run would hide for that long that the job has stopped.
+  if (lastRun !== null && lastRun.startedAtMs - wallMs() >= HOUR_MS)
+    warnings.push(
+      `The last run is dated ${ageText(lastRun.startedAtMs - wallMs())} ahead, so a clock is or was wrong`,
+    );
   return {
     own: PARTS,
     application: {

@@ -88,7 +88,7 @@ export class TreeModel {
       if (known?.names.length || known?.failure) this.#store(path, { names: [], keepUntil: 0 });
       return;
     }
-    if (this.#loading.has(path) || known?.pzxid === stat.pzxid || Date.now() < (known?.keepUntil ?? 0))
+    if (this.#loading.has(path) || known?.pzxid === stat.pzxid || performance.now() < (known?.keepUntil ?? 0))
       return;
     this.#loading.add(path);
     try {
@@ -96,13 +96,13 @@ export class TreeModel {
       this.#store(path, {
         names,
         pzxid: stat.pzxid,
-        keepUntil: Date.now() + names.length * KEEP_MS_PER_CHILD,
+        keepUntil: performance.now() + names.length * KEEP_MS_PER_CHILD,
       });
     } catch (error) {
       this.#store(path, {
         names: known?.names ?? [],
         failure: failureOf(error),
-        keepUntil: Date.now() + 3000,
+        keepUntil: performance.now() + 3000,
       });
     }
     this.#loading.delete(path);

@@ -11,6 +11,9 @@ const TEMPORARY_PREFIX = "tmp-";
 const IS_WINDOWS = process.platform === "win32";
 const PATH_BYTES_MAX = process.platform === "linux" || IS_WINDOWS ? 4095 : 1023;
 
+/** By how much the clock of a file server may be ahead. */
+const FILE_CLOCK_SKEW_MS = 60_000;
+
 /** Resolves with undefined if nothing is at the path. */
 export function lstatIfPresent(path: string): Promise<Stats | undefined> {
   return lstat(path).catch((error: NodeJS.ErrnoException) =>
@@ -67,7 +70,9 @@ export class StateFolder {
     const stats = await lstatIfPresent(this.#manifest);
     if (stats === undefined)
       return { root: this.#root, entries: new Map(), ephemerals: new Set(), writtenAtMs: 0 };
-    const stored = parseManifest(await readFile(this.#manifest, "utf8"), rules, stats.mtimeMs);
+    // With a time in the future, every new tree would pass for the exported one, and its files would be deleted.
+    const writtenAtMs = stats.mtimeMs > Date.now() + FILE_CLOCK_SKEW_MS ? 0 : stats.mtimeMs;
+    const stored = parseManifest(await readFile(this.#manifest, "utf8"), rules, writtenAtMs);
     if (stored?.root === this.#root) return stored;
     const reason =
       stored === undefined

@@ -58,10 +58,10 @@ export class CommandConnection {
    */
   async ready(timeoutMs: number, path?: string, signal?: AbortSignal): Promise<void> {
     const before = this.#failureCount;
-    const deadline = Date.now() + timeoutMs;
+    const deadline = performance.now() + timeoutMs;
     while (!this.isConnected && this.isAlive) {
       if (signal?.aborted === true) throw interrupted();
-      const left = deadline - Date.now();
+      const left = deadline - performance.now();
       const hasTriedAll = this.#failureCount - before >= Math.max(1, this.client.serverCount);
       if (hasTriedAll || left <= 0) throw this.lossError(path);
       await this.#change(left, signal);
@@ -70,9 +70,9 @@ export class CommandConnection {
 
   /** Like {@link ready}, but keeps waiting after failed attempts. Resolves with whether the client is connected. */
   async settles(timeoutMs: number): Promise<boolean> {
-    const deadline = Date.now() + timeoutMs;
-    while (!this.isConnected && this.isAlive && Date.now() < deadline)
-      await this.#change(deadline - Date.now());
+    const deadline = performance.now() + timeoutMs;
+    while (!this.isConnected && this.isAlive && performance.now() < deadline)
+      await this.#change(deadline - performance.now());
     return this.isConnected;
   }
 

@@ -79,6 +79,8 @@ export class LoadSamples {
     const seconds = (elapsedMs - this.#sampledAtMs) / 1000;
     this.#noticeReset();
     const sample = this.#sample(wallMs, seconds);
+    // Readers ask for the samples after the last that they have, so the times must ascend after a clock was set back.
+    while (this.#samples.length > 0 && this.#samples.at(-1)!.time > wallMs) this.#samples.pop();
     if (this.#samples.push(sample) > SAMPLES_MAX) this.#samples.shift();
     if (syncs.max > slowSyncMs)
       timeline.add("slow_disk", "warn", `A write to the transaction log took ${syncs.max} ms`);

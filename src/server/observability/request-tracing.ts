@@ -1,6 +1,6 @@
 import { channel } from "node:diagnostics_channel";
 import type { Tracer } from "../../base/open-telemetry.ts";
-import { performance, queueMicrotask } from "../../base/real-time.ts";
+import { performance, queueMicrotask, wallMs } from "../../base/real-time.ts";
 import type { PipelinePoint, RequestObserver } from "../../core/pipeline/accounting/request-observer.ts";
 import type { Request } from "../../core/pipeline/connections/connection.ts";
 import type { LogEntry } from "../../core/ready.ts";
@@ -16,6 +16,8 @@ import type { StageTimes } from "./stage-times.ts";
 
 const requests = channel("menagerie:server:request");
 const { timeOrigin } = globalThis.performance;
+/** A larger difference between the two clocks means that the wall clock has been stepped. */
+const DRIFT_MS_MAX = 1000;
 
 type Identity = Pick<RequestEvent, "sessionId" | "xid" | "operation" | "zxid">;
 
@@ -27,6 +29,7 @@ interface Proposal {
 
 /** Turns what the core reports into events for the diagnostics channel, into spans, and into times by stage. */
 export class RequestTracing implements RequestObserver {
+  #originMs = timeOrigin;
   readonly #serverId: number;
   readonly #spans: RequestSpans | undefined;
   readonly #times: StageTimes | undefined;
@@ -84,8 +87,16 @@ export class RequestTracing implements RequestObserver {
     }
   }
 
+  /** The wall clock, with the resolution of the monotonic one. */
+  #nowMs(): number {
+    const elapsedMs = performance.now();
+    const originMs = wallMs() - elapsedMs;
+    if (Math.abs(originMs - this.#originMs) > DRIFT_MS_MAX) this.#originMs = originMs;
+    return this.#originMs + elapsedMs;
+  }
+
   #publish(stage: RequestStage, identity: Identity, more?: Partial<RequestEvent>): void {
-    const timeMs = timeOrigin + performance.now();
+    const timeMs = this.#nowMs();
     const event: RequestEvent = {
       stage,
       timeMs,

@@ -49,6 +49,8 @@ export class Reconciler {
   #idleSteps = 0;
   /** The generation and the number of surplus pods with which the members were last trimmed. */
   #trimmed = { generation: 0, surplus: 0 };
+  /** @type {Map<string, { time: string, seenMs: number }>} */
+  #transitions = new Map();
   #verdict = { subject: "", rejection: "", untilMs: 0 };
 
   /** @param {import("./controller.mjs").Settings} settings */
@@ -132,8 +134,17 @@ export class Reconciler {
       // The API rounds times down to seconds.
       isRecent: createdMs(pod) >= earliestStartMs,
       isReady: ready?.status === "True",
-      stableMs: ageMs(ready?.lastTransitionTime ?? metadata.creationTimestamp),
+      stableMs: this.#stableMs(name, ready?.lastTransitionTime ?? metadata.creationTimestamp),
     };
+  }
+
+  /** A node whose clock was ahead has dated a transition in the future, so that one counts from when it was first seen. */
+  #stableMs(/** @type {string} */ name, /** @type {string} */ time) {
+    const known = this.#transitions.get(name);
+    const seenMs = known?.time === time ? known.seenMs : performance.now();
+    this.#transitions.set(name, { time, seenMs });
+    const ageMs = Date.now() - Date.parse(time);
+    return ageMs < 0 ? performance.now() - seenMs : ageMs;
   }
 
   /** Removes the members whose pods are scaled away. It does so again as their pods go, because one may rejoin. */
@@ -170,13 +181,13 @@ export class Reconciler {
     // The mounted copy may be a minute behind.
     const config = (await callApi("GET", `configmaps/${this.#settings.name}-config`)).data["zoo.cfg"];
     const subject = `${generation} ${config}`;
-    if (this.#verdict.subject !== subject || Date.now() > this.#verdict.untilMs) {
+    if (this.#verdict.subject !== subject || performance.now() > this.#verdict.untilMs) {
       const script = "cat >/conf/settings.cfg; write_server_files; exec menagerie check /conf/zoo.cfg";
       const { isOk, output } = await run(script, config);
       // `check` also fails for differences from Apache ZooKeeper, with which a server does start.
       const starts = isOk || output.includes("would not work as on Apache ZooKeeper");
       if (starts) console.log(output);
-      const untilMs = starts ? Number.POSITIVE_INFINITY : Date.now() + RECHECK_MS;
+      const untilMs = starts ? Number.POSITIVE_INFINITY : performance.now() + RECHECK_MS;
       this.#verdict = {
         subject,
         rejection: starts ? "" : output || "menagerie check did not finish",

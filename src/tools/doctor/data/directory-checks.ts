@@ -148,7 +148,7 @@ export const DIRECTORY_CHECKS: readonly Check<DataFacts>[] = [
         .filter(({ name }) => isSnapshotLeftover(name))
         .map(
           ({ path }) =>
-            (machine.stat(path)?.mtimeMs ?? Number.NaN) < machine.nowMs() - HOUR_MS &&
+            Math.abs(machine.nowMs() - (machine.stat(path)?.mtimeMs ?? Number.NaN)) > HOUR_MS &&
             `${path} was never finished.`,
         ),
   },

@@ -44,7 +44,7 @@ test("a long outage keeps its latest reasons, and passes warnings on", () => {
 });
 
 function freezeTime(): void {
-  vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout", "Date"] });
+  vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout", "performance"] });
   onTestFinished(() => {
     vi.useRealTimers();
     vi.restoreAllMocks();
