@@ -3,6 +3,7 @@ import type { EndSessionOutcome, HttpCaller } from "./dashboard-host.ts";
 import type {
   Author,
   DiskSpace,
+  LoadedTrust,
   LoadSample,
   MemberLocation,
   OwnProblems,
@@ -22,6 +23,7 @@ export interface Insights {
   timeline(): readonly TimelineEvent[];
   disks(): Promise<readonly DiskSpace[]>;
   problems(): OwnProblems;
+  trust?(): LoadedTrust;
   /** The samples of the last hour, oldest first. */
   loadSamples(): readonly LoadSample[];
   settings(): readonly SettingInfo[];

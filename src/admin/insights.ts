@@ -118,6 +118,9 @@ export function isNearlyFull(freeBytes: number, totalBytes: number, neededBytes 
 /** What a server has found about its own resources: sentences by the id of the condition. */
 export type OwnProblems = Readonly<Record<string, readonly string[]>>;
 
+/** Checksums of the CAs and revocations that a server has loaded, by keys such as `ssl.trustStore` and `ssl.crl`. */
+export type LoadedTrust = Readonly<Record<string, string>>;
+
 /** The free space of a disk, plus what its server can delete. */
 export function availableBytes({ free_bytes, reclaimable_bytes = 0 }: DiskSpace): number {
   return free_bytes + reclaimable_bytes;

@@ -75,6 +75,8 @@ export interface QuorumStatus {
   readonly safety?: SafetyStatus | undefined;
   /** The sets of txns that it has set aside, that may have been acknowledged, and that wait for an operator. */
   readonly doubtfulSets?: number;
+  /** On the leader: the absent voters that may have writes which its quorum has lost. */
+  readonly unverifiedVoters?: readonly number[];
   readonly zabState: ZabState;
   /** `orst`: counters of the observers' connections. */
   resetObserverStatistics(): void;

@@ -16,6 +16,25 @@ export const NEXT_STEPS: Readonly<Record<SafetyState | "doubtful", string>> = {
     "menagerie recover. Then run menagerie recover --acknowledge. See docs/guides/recovery.md.",
 };
 
+/** Why a voter that was absent from an unverified epoch matters, and what to do about it. */
+export const UNVERIFIED_VOTER = {
+  meaning:
+    "The ensemble has elected a leader without that voter, and needed a member that had lost data to do so.",
+  fix:
+    "Do not empty, replace or remove that voter. Start it with its data, so that it compares its history with the " +
+    "ensemble's. If it cannot start, copy its data directory first. See docs/guides/recovery.md.",
+} as const;
+
+/** One sentence for each such voter in the fields of `mntr` or `srvr`. */
+export function unverifiedVoterTexts(fields: Readonly<Record<string, unknown>>): string[] {
+  return Object.keys(fields)
+    .flatMap((name) => /^(\d+)_unverified_voter$/.exec(name)?.[1] ?? [])
+    .map(
+      (sid) =>
+        `The missing voter ${sid} may have acknowledged writes that the others lack, so keep its disk.`,
+    );
+}
+
 /** A safety status as another process reports it. A later release may have further reasons. */
 export type ReportedSafety = Omit<SafetyStatus, "reason"> & { readonly reason: string };
 
@@ -66,12 +85,19 @@ export function safetyLines(safety: SafetyStatus | undefined, doubtfulSets = 0):
   ].map(([name, value]) => `${name[0]!.toUpperCase()}${name.slice(1).replaceAll("_", " ")}: ${value}\n`);
 }
 
-/** Reads the lines of {@link safetyLines} back into fields. */
+/** The lines that the `srvr` of a leader adds for absent voters that may have writes which it lacks. */
+export function unverifiedVoterLines(sids: readonly number[] = []): string[] {
+  return sids.map((sid) => `Unverified voter: ${sid}\n`);
+}
+
+/** Reads the lines of {@link safetyLines} and {@link unverifiedVoterLines} back into the fields of `mntr`. */
 export function fieldsInSrvr(text: string): Record<string, string> {
   const lines = [...text.matchAll(/^((?:Safety|Set aside) [a-z ]+): (.*)$/gm)];
-  return Object.fromEntries(
-    lines.map(([, label, value]) => [label!.toLowerCase().replaceAll(" ", "_"), value!]),
-  );
+  const voters = [...text.matchAll(/^Unverified voter: (\d+)$/gm)];
+  return Object.fromEntries([
+    ...lines.map(([, label, value]) => [label!.toLowerCase().replaceAll(" ", "_"), value!]),
+    ...voters.map(([, sid]) => [`${sid}_unverified_voter`, "1"]),
+  ]);
 }
 
 /** Reads the fields of {@link safetyFields}. */

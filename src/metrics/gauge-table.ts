@@ -109,6 +109,10 @@ export const GAUGE_SETS = {
     help: "share of the last 5 s in which the I/O thread with this number was busy, from 0 to 1",
     isDecimal: true,
   },
+  unverified_voter: {
+    fedBy: "ensemble",
+    help: "1 while the absent voter with this id may have writes that the quorum has lost, and otherwise absent (leader only)",
+  },
   round_trip_ms: {
     fedBy: "ensemble",
     help: "shortest of the last five pings to the follower or observer with this id, in ms (leader only)",

@@ -2,7 +2,7 @@ import { ageText } from "../base/age-text.ts";
 import { wallMs } from "../base/real-time.ts";
 import { ADMIN_WORD } from "../protocol/admin-location.ts";
 import type { Member } from "./member.ts";
-import type { ClockOffset } from "./types.ts";
+import type { ClockOffset, MemberFacts } from "./types.ts";
 
 /** Clocks that differ by no more than this count as synchronised. */
 export const CLOCK_TOLERANCE_MS = 5000;
@@ -37,4 +37,19 @@ export function clockDifferenceText(first: ClockOffset, second: ClockOffset): st
   return isAhead
     ? `${ageText(first.maxMs - second.minMs)} ahead of`
     : `${ageText(second.maxMs - first.minMs)} behind`;
+}
+
+/** One sentence for each server whose clock certainly differs from the leader's, or from that of another server. */
+export function clockDifferences(servers: readonly MemberFacts[]): string[] {
+  const timed = servers
+    .filter(({ clockOffset }) => clockOffset !== undefined)
+    .sort((a, b) => Number(b.role === "leader") - Number(a.role === "leader"));
+  return timed.flatMap((server, at) => {
+    for (const other of timed.slice(0, at)) {
+      const difference = clockDifferenceText(server.clockOffset!, other.clockOffset!);
+      if (difference !== undefined)
+        return `The clock of ${server.name} is ${difference} that of ${other.name}.`;
+    }
+    return [];
+  });
 }

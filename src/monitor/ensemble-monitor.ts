@@ -120,7 +120,7 @@ export class EnsembleMonitor {
 
   #sample(): void {
     this.#cancelSample = this.#scheduleSample();
-    if (this.#time.wallMs() - this.#lastVisit > SAMPLING_MS) this.stopSampling();
+    if (Math.abs(this.#time.wallMs() - this.#lastVisit) > SAMPLING_MS) this.stopSampling();
     else
       this.#refresh().catch((err) =>
         this.#options.samplingLog?.error({ err }, "the dashboard could not take a sample"),
@@ -131,7 +131,9 @@ export class EnsembleMonitor {
     const [leader, secondLeader] = members.filter(({ role }) => role === "leader");
     if (leader?.zxid === undefined || secondLeader !== undefined) return members;
     const head = BigInt(leader.zxid);
-    this.#leaderZxids = this.#leaderZxids.filter((sample) => sample.time > time - 2 * BEHIND_MS);
+    this.#leaderZxids = this.#leaderZxids.filter(
+      (sample) => sample.time > time - 2 * BEHIND_MS && sample.time <= time,
+    );
     if (this.#leaderZxids.at(-1)?.zxid !== leader.zxid) this.#leaderZxids.push({ time, zxid: leader.zxid });
     const due = this.#leaderZxids.findLast((sample) => sample.time <= time - BEHIND_MS)?.zxid;
     const epochStart = (head >> 32n) << 32n;

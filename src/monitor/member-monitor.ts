@@ -2,11 +2,13 @@ import {
   availableBytes,
   type DiskSpace,
   LOAD_SAMPLE_INTERVAL_MS,
+  type LoadedTrust,
   type OwnProblems,
   type TimelineEvent,
 } from "../admin/insights.ts";
 import { shared } from "../base/pacing.ts";
 import { ADMIN_WORD } from "../protocol/admin-location.ts";
+import { offsetOf } from "./clock-offset.ts";
 import { ignoreFailure, pairsOf, queryCommand, queryFourLetterWord } from "./commands.ts";
 import { withDigestRecovery } from "./health-rules.ts";
 import type { Member } from "./member.ts";
@@ -24,6 +26,18 @@ const STALE_MS = 20_000;
 /** A firewall makes each attempt wait for its timeout, so an AdminServer that failed is skipped for a while. */
 const ADMIN_RETRY_MS = 10_000;
 
+/** Earlier releases omit the optional fields. */
+interface TimelineResponse {
+  readonly events: readonly TimelineEvent[];
+  readonly disks: readonly DiskSpace[];
+  readonly problems?: OwnProblems;
+  readonly trust?: LoadedTrust;
+  readonly time?: number;
+}
+
+/** What only a Menagerie server reports about itself. */
+type OwnFacts = Pick<MemberFacts, "ownProblems" | "trust" | "clockOffset">;
+
 /** Reads one member on demand, and remembers its last hour. What it has read outlives a restart of the member. */
 export class MemberMonitor {
   readonly member: Member;
@@ -33,10 +47,10 @@ export class MemberMonitor {
   /** Why the AdminServer, or one of its commands, could not be read since the last reading began. */
   adminFailure: Error | undefined;
   #metrics: Reading["numbers"] = {};
-  #problems: OwnProblems | undefined;
+  #own: OwnFacts = {};
   #last: StatusReading | undefined;
   #lastSampled: StatusReading | undefined;
-  #adminRetryAt = 0;
+  #adminFailedAt = Number.NEGATIVE_INFINITY;
   #isSampled = false;
   /** A Menagerie server's zxid shows a new epoch only after its first write. Its timeline has the epoch at once. */
   #servedEpoch: number | undefined;
@@ -83,13 +97,15 @@ export class MemberMonitor {
     const last = fresh(this.#last, this.#time);
     if (last === undefined) return { ...this.status, time: this.#time.wallMs() };
     const slowSync = this.#events.findLast(
-      ({ kind, time }) => kind === "slow_disk" && time > last.time - 60_000,
+      ({ kind, time }) => kind === "slow_disk" && Math.abs(time - last.time) < 60_000,
     );
     return {
       ...last.status,
       time: last.time,
       numbers: this.#metrics,
-      ownProblems: this.#problems,
+      ownProblems: this.#own.ownProblems,
+      trust: this.#own.trust,
+      clockOffset: this.#own.clockOffset,
       slowSync: slowSync?.text,
       ...(this.member.isDiscovered && { isDiscovered: true }),
     };
@@ -119,7 +135,7 @@ export class MemberMonitor {
   }
 
   get #hasAdmin(): boolean {
-    return this.#time.wallMs() >= this.#adminRetryAt;
+    return Math.abs(this.#time.wallMs() - this.#adminFailedAt) >= ADMIN_RETRY_MS;
   }
 
   async #read(): Promise<void> {
@@ -129,8 +145,9 @@ export class MemberMonitor {
     const disks = isOurs
       ? await this.#copyOwnRecords(reading.role === "standalone").catch(ignoreFailure)
       : undefined;
-    if (disks === undefined) this.#problems = await this.#problemsByWord(reading).catch(ignoreFailure);
+    if (disks === undefined) this.#own = await this.#ownFactsByWord(reading).catch(() => ({}));
     this.#metrics = reading.numbers;
+    this.#forgetFuture(isOurs);
     const before = fresh(this.#last, this.#time);
     const status = withDigestRecovery(this.#statusOf(reading, disks ?? []), before?.status);
     const now = { time: this.#time.wallMs(), status };
@@ -151,11 +168,28 @@ export class MemberMonitor {
     this.#samples = this.#samples.filter(({ time }) => time > now.time - HOUR_MS);
   }
 
-  async #problemsByWord({ numbers }: Reading): Promise<OwnProblems | undefined> {
-    // Only a server with this gauge reports them, and Apache would log the word as a broken request.
-    return "container_backlog" in numbers
-      ? JSON.parse(await this.member.word(ADMIN_WORD)).problems
-      : undefined;
+  /** After a clock has been set back, what it has dated ahead would count as the newest sample or role for that long. */
+  #forgetFuture(hasOwnRecords: boolean): void {
+    const { clockOffset } = this.#own;
+    if (hasOwnRecords && clockOffset === undefined) return;
+    const latestMs = this.#time.wallMs() + Math.max(0, clockOffset?.maxMs ?? 0);
+    this.#samples = this.#samples.filter(({ time }) => time <= latestMs);
+    this.#roleChanges = this.#roleChanges.filter(({ time }) => time <= latestMs);
+  }
+
+  async #ownFactsByWord(reading: Reading): Promise<OwnFacts> {
+    if (!this.#mayKnowAdminWord(reading)) return {};
+    const sentMs = this.#time.wallMs();
+    const { problems, trust, timeMs } = JSON.parse(await this.member.word(ADMIN_WORD));
+    return { ownProblems: problems, trust, clockOffset: offsetOf(timeMs, sentMs, this.#time.wallMs()) };
+  }
+
+  /** Apache and early releases log the word as a broken request. */
+  #mayKnowAdminWord({ role, version, numbers }: Reading): boolean {
+    if ("watch_count" in numbers || "container_backlog" in numbers) return "container_backlog" in numbers;
+    if (version !== undefined) return version.includes("menagerie");
+    // A server without a leader hides its version. A wrong clock can be why it cannot join, so it is asked once.
+    return role === "looking" && !this.wordFailures.has(ADMIN_WORD);
   }
 
   #recordRoles(
@@ -188,7 +222,7 @@ export class MemberMonitor {
     return readByCommands(this.member).catch(async (error: Error) => {
       this.adminFailure = error;
       const reading = await readByFourLetterWords(this.member);
-      if (reading.zxid !== undefined) this.#adminRetryAt = this.#time.wallMs() + ADMIN_RETRY_MS;
+      if (reading.zxid !== undefined) this.#adminFailedAt = this.#time.wallMs();
       return reading;
     });
   }
@@ -228,11 +262,9 @@ export class MemberMonitor {
   /** Copies what is new in the timeline and the load samples of a Menagerie server. */
   async #copyOwnRecords(isStandalone: boolean): Promise<readonly DiskSpace[]> {
     const after = this.#isSampled ? 0 : (this.#samples.at(-1)?.time ?? 0);
-    const [{ events, disks, problems }, { samples }] = await Promise.all([
-      queryCommand<{ events: TimelineEvent[]; disks: DiskSpace[]; problems?: OwnProblems }>(
-        this.member,
-        "timeline",
-      ),
+    const sentMs = this.#time.wallMs();
+    const [{ events, disks, problems, trust, time: serverMs }, { samples }] = await Promise.all([
+      queryCommand<TimelineResponse>(this.member, "timeline"),
       queryCommand<{ samples: Sample[] }>(this.member, `history?after=${after}`),
     ]);
     const served = events.findLast(({ kind }) => kind === "serving");
@@ -251,7 +283,11 @@ export class MemberMonitor {
         role: hasRoles ? roleAfter(event, isStandalone) : undefined,
       });
     }
-    this.#problems = problems;
+    this.#own = {
+      ownProblems: problems,
+      trust,
+      clockOffset: offsetOf(serverMs, sentMs, this.#time.wallMs()),
+    };
     this.#servedEpoch = served?.epoch;
     this.#seenEvents = new Set(events.map(keyOf));
     const firstTime = samples[0]?.time ?? Number.POSITIVE_INFINITY;
@@ -281,5 +317,7 @@ export class MemberMonitor {
 }
 
 function fresh(observation: StatusReading | undefined, time: MonitorTime): StatusReading | undefined {
-  return observation !== undefined && time.wallMs() - observation.time < STALE_MS ? observation : undefined;
+  return observation !== undefined && Math.abs(time.wallMs() - observation.time) < STALE_MS
+    ? observation
+    : undefined;
 }

@@ -1,5 +1,5 @@
 /** What the monitor reports. Times are milliseconds since 1970. Session ids and zxids are hexadecimal, with `0x`. */
-import type { LoadSample, OwnProblems } from "../admin/insights.ts";
+import type { LoadedTrust, LoadSample, OwnProblems } from "../admin/insights.ts";
 import type { ReportedSafety } from "../admin/safety-report.ts";
 import type {
   ClientTraffic,
@@ -84,6 +84,10 @@ export interface MemberFacts extends MemberStatus {
   readonly time: number;
   /** Undefined for Apache and earlier releases. */
   readonly ownProblems?: OwnProblems | undefined;
+  /** Undefined for Apache and earlier releases. */
+  readonly trust?: LoadedTrust | undefined;
+  /** Undefined for Apache and earlier releases. */
+  readonly clockOffset?: ClockOffset | undefined;
   /** The text of a timeline event about a slow sync in the last minute. */
   readonly slowSync?: string | undefined;
 }

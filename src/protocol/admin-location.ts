@@ -1,6 +1,6 @@
 /**
- * Menagerie's own four-letter word. One line of JSON has an {@link AdminLocation}, an {@link EnsembleListing}, and the
- * server's clock as `timeMs`.
+ * Menagerie's own four-letter word. One line of JSON has an {@link AdminLocation}, an {@link EnsembleListing}, the
+ * checksums of the loaded CAs and revocation lists as `trust`, and the server's clock as `timeMs`.
  */
 export const ADMIN_WORD = "admn";
 

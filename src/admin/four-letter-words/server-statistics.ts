@@ -1,7 +1,7 @@
 import { zxidToHex } from "../../protocol/zxid.ts";
 import type { AdminView } from "../admin-view.ts";
 import { javaDouble, roundToFourDigits } from "../java-number.ts";
-import { safetyLines } from "../safety-report.ts";
+import { safetyLines, unverifiedVoterLines } from "../safety-report.ts";
 import { shortConnectionLine } from "./connection-line.ts";
 import type { WordResponse } from "./word.ts";
 
@@ -20,10 +20,13 @@ export function* stat(view: AdminView): WordResponse {
   yield* numbers(view);
 }
 
-/** The lines of a member that is halted, stays out or has doubtful txns. Only `srvr` is allowed by default. */
+/** The lines of a member that is halted, stays out or doubts its txns. Only `srvr` is allowed by default. */
 export function srvrSafety(view: AdminView): WordResponse {
   const quorum = view.quorum();
-  return safetyLines(quorum?.safety, quorum?.doubtfulSets);
+  return [
+    ...safetyLines(quorum?.safety, quorum?.doubtfulSets),
+    ...unverifiedVoterLines(quorum?.unverifiedVoters),
+  ];
 }
 
 function* head(view: AdminView): WordResponse {

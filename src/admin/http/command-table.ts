@@ -111,7 +111,7 @@ export const ADMIN_COMMANDS: Readonly<Record<string, AdminCommand>> = {
   /** The system properties, without passwords or digests. */
   system_properties: systemProperties,
   /**
-   * Free disk space, resource warnings, and the last 100 [events](#recent-events-and-load) of each kind since startup. With `after=ID`,
+   * Free disk space, resource warnings, checksums of the loaded CAs and revocations, the time, and the last 100 [events](#recent-events-and-load) of each kind since startup. With `after=ID`,
    * only newer events.
    */
   timeline,

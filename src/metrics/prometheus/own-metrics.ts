@@ -38,6 +38,8 @@ export interface OwnReadings {
   readonly role: string | null;
   /** Set while the member is halted or refuses to join. */
   readonly safety?: Labels | undefined;
+  /** The server's clock, in milliseconds since 1970. */
+  readonly wallMs?: number | undefined;
   /** Null while the server has no current tree. */
   readonly highSequenceCounter: number | null;
   /** Undefined while the server does not serve. */
@@ -90,9 +92,15 @@ export function stateMetrics(
 
 /** The metrics that Apache does not have. Unlike summaries, histograms can be added up across servers. */
 export function ownMetrics(readings: OwnReadings): ExportedMetric[] {
-  const { highSequenceCounter, health, disks = [] } = readings;
+  const { highSequenceCounter, health, disks = [], wallMs } = readings;
   return [
     ...stateMetrics(readings),
+    {
+      name: "menagerie_clock_seconds",
+      help: "Unix time by the server's clock",
+      type: "gauge",
+      samples: wallMs === undefined ? [] : [{ value: wallMs / 1000 }],
+    },
     {
       name: "menagerie_finding",
       help: "1 for each warning of the doctor that depends on this server's settings (labels: condition, advice)",

@@ -1,4 +1,12 @@
-import { NEXT_STEPS, type ReportedSafety, safetyDetail, safetyTitle } from "../../admin/safety-report.ts";
+import {
+  NEXT_STEPS,
+  type ReportedSafety,
+  safetyDetail,
+  safetyTitle,
+  UNVERIFIED_VOTER,
+  unverifiedVoterTexts,
+} from "../../admin/safety-report.ts";
+import { CLOCK_TOLERANCE_MS, clockDifferences } from "../clock-offset.ts";
 import {
   conflictingLeaders,
   hasDoubtfulTxns,
@@ -29,6 +37,8 @@ const NOT_WRITABLE: Alert = {
   for: "30s",
   summary: "{{ $labels.instance }} has no quorum and accepts no writes",
 };
+
+const CLOCK_AHEAD = "menagerie_clock_seconds - timestamp(menagerie_clock_seconds)";
 
 /** The checks of roles, and those that compare servers with each other. */
 export const ENSEMBLE_CHECKS: readonly Check<Servers>[] = [
@@ -182,6 +192,23 @@ export const ENSEMBLE_CHECKS: readonly Check<Servers>[] = [
     find: (servers) => standaloneAmong(servers).map(roleText),
   },
   {
+    id: "voter-unverified",
+    level: "warning",
+    when: "A quorum has needed a member that had lost data, and a voter has been absent since.",
+    ...UNVERIFIED_VOTER,
+    alerts: [
+      {
+        name: "VoterUnverified",
+        expr: "unverified_voter == 1",
+        for: "1m",
+        summary:
+          "The missing voter {{ $labels.key }} of {{ $labels.job }} may have writes that the others lack, so keep its disk",
+        isCritical: true,
+      },
+    ],
+    find: (servers) => withRole(servers, "leader").flatMap(({ numbers }) => unverifiedVoterTexts(numbers)),
+  },
+  {
     id: "voters-missing",
     level: "warning",
     when: "The leader has fewer followers in sync than the membership has.",
@@ -307,6 +334,46 @@ export const ENSEMBLE_CHECKS: readonly Check<Servers>[] = [
         );
       });
     },
+  },
+  {
+    id: "trust-differs",
+    level: "warning",
+    when: "Menagerie servers have loaded different CAs or revocation lists for the same port.",
+    meaning: "One server admits a certificate that another rejects, so a revoked client may still connect.",
+    fix:
+      "If a change of certificates is in progress, let it finish. Otherwise give all members the same files, for " +
+      "example with menagerie apply, and restart a member that does not reload them.",
+    title: "The servers have different CAs or revocation lists",
+    alerts: [
+      {
+        ...settingsDiffer("TrustDiffers", "trust"),
+        summary: "The servers of {{ $labels.job }} have loaded different contents for {{ $labels.key }}",
+      },
+    ],
+    find: (servers) =>
+      [...new Set(servers.flatMap(({ trust = {} }) => Object.keys(trust)))].flatMap((key) =>
+        differences(servers, ({ trust }) => trust?.[key] && trustText(key, trust[key])),
+      ),
+  },
+  {
+    id: "clocks-differ",
+    level: "warning",
+    when: `The clocks of two Menagerie servers differ by over ${CLOCK_TOLERANCE_MS / 1000} s, apart from the network's delay.`,
+    meaning:
+      "TTL znodes, expiring rules, certificates, and the times and retention of history and backups depend on which " +
+      "server leads or is asked. A clock that is ahead deletes data early.",
+    fix: "Synchronise the clocks of all hosts, for example with chrony or systemd-timesyncd.",
+    title: "The servers' clocks differ",
+    alerts: [
+      // A server reads its clock between the start of a scrape, which is the sample's timestamp, and the scrape's end.
+      {
+        name: "ClocksDiffer",
+        expr: `max by (job) (${CLOCK_AHEAD} - on (job, instance) scrape_duration_seconds) - min by (job) (${CLOCK_AHEAD}) > ${CLOCK_TOLERANCE_MS / 1000}`,
+        for: "5m",
+        summary: "The clocks of the servers of {{ $labels.job }} differ by {{ $value | humanizeDuration }}",
+      },
+    ],
+    find: clockDifferences,
   },
   {
     id: "releases-differ",
@@ -453,6 +520,14 @@ function withRole(servers: Servers, ...roles: readonly MemberRole[]): Servers {
 
 function safetyProblem(safety: ReportedSafety): string {
   return `${safetyTitle(safety)}. ${safetyDetail(safety)}`;
+}
+
+function trustText(key: string, checksum: string): string {
+  const what = key.endsWith("crl") ? "revocations" : "CAs";
+  if (checksum === "none") return `no ${what} in ${key}`;
+  return checksum === "public"
+    ? `the public CAs in place of ${key}`
+    : `${what} with the checksum ${checksum} in ${key}`;
 }
 
 function roleText({ name, role }: MemberStatus): string {

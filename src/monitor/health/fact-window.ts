@@ -37,7 +37,7 @@ export class FactWindow {
   async #update(): Promise<void> {
     await this.monitor.refresh();
     const now = this.#record();
-    if (!isServing(now) || now.time - this.#setupTime < WINDOW_MS) return;
+    if (!isServing(now) || Math.abs(now.time - this.#setupTime) < WINDOW_MS) return;
     this.#setupTime = now.time;
     this.#setup = await readSetup(this.monitor);
   }

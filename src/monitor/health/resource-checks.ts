@@ -125,7 +125,8 @@ export const RESOURCE_CHECKS: readonly Check<ResourceFacts>[] = [
       // The Helm chart replaces 3600 with backup.interval. Unlike the gauge, this also fires without a leader.
       {
         name: "BackupOverdue",
-        expr: "time() - max by (job) (backup_last_success_time) > 3 * 3600",
+        // A success that is dated a day ahead counts as none, because it would hide every later one.
+        expr: "time() - max by (job) (backup_last_success_time < time() + 86400 or backup_last_success_time * 0) > 3 * 3600",
         for: "15m",
         summary: "No server of {{ $labels.job }} has stored a backup for three intervals",
       },

@@ -86,7 +86,8 @@ export class InventoryReader {
       await forEachPaced(rows ?? [], (row) => {
         const id = hexOf(row.session_id);
         const cxid = row.last_cxid;
-        const known = before.get(id);
+        const earlier = before.get(id);
+        const known = earlier !== undefined && earlier.time <= now ? earlier : undefined;
         const since = known?.cxid === cxid ? known.since : cxid <= 0 ? row.established : now;
         const activity = { cxid, since, packets: row.packets_received, time: now };
         const rate = known ? (1000 * (activity.packets - known.packets)) / Math.max(1, now - known.time) : -1;

@@ -4,6 +4,7 @@ import { type AdminServer, startAdminServer } from "../../admin/http/start-admin
 import type { Insights } from "../../admin/insights-source.ts";
 import { Int64 } from "../../protocol/int64.ts";
 import type { RunningAdmin } from "../clients/admin-endpoint.ts";
+import { loadedTrust } from "../observability/loaded-trust.ts";
 import { nextTurn } from "../timers.ts";
 import type { AdminContext } from "./admin-context.ts";
 import { openAdminTls } from "./admin-tls.ts";
@@ -86,6 +87,7 @@ function startInsights(context: AdminContext, ownPort: () => number): Insights &
     timeline: () => timeline.events(),
     disks: async () => diskWatch?.disks() ?? [],
     problems: () => context.resources.problems(config.admin.forcesHttps && config.admin.needsClientAuth),
+    trust: () => loadedTrust(ports),
     loadSamples: () => load.samples,
     topTraffic: (limit, viewer) => topTrafficFor(context, viewer, limit),
     authors: async (writes) => (await history.load()).authors(writes),

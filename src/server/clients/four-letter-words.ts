@@ -10,6 +10,7 @@ import { parseValidatedMembership } from "../../core/quorum/membership-text.ts";
 import { ADMIN_WORD, type EnsembleListing } from "../../protocol/admin-location.ts";
 import type { FourLetterWordParser } from "../../transport/client-port/client-greeting.ts";
 import type { ClientPorts } from "../ensemble/client-port-exchange.ts";
+import { loadedTrust } from "../observability/loaded-trust.ts";
 import type { ResourceWatch } from "../observability/resource-watch.ts";
 import type { ServerContext } from "../server-context.ts";
 import { nextTurn } from "../timers.ts";
@@ -62,8 +63,9 @@ export function fourLetterWords(context: WordsContext): {
           const problems = whitelist.has("mntr")
             ? resources.problems(connection.encryption?.certificate !== undefined)
             : undefined;
+          const trust = loadedTrust(ports);
           const timeMs = ports.clock.now().wallMs;
-          const report = { ...adminEndpoint.location, ...listingOf(context), problems, timeMs };
+          const report = { ...adminEndpoint.location, ...listingOf(context), problems, trust, timeMs };
           await write(`${JSON.stringify(report)}\n`);
         } else await runFourLetterWord(word, argument, view, options, write);
       } catch (error) {

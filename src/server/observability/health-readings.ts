@@ -12,8 +12,9 @@ import { SETTING_CHECKS } from "../../monitor/health/setting-checks.ts";
 import { FEATURES, otherSharedSettings, TIMEOUTS } from "../../monitor/health/shared-settings.ts";
 import { settingsInEffect } from "../admin/settings-in-effect.ts";
 import type { ClientServices } from "../clients/client-services.ts";
+import { loadedTrust } from "./loaded-trust.ts";
 
-type Server = Pick<ClientServices, "config" | "view" | "machine">;
+type Server = Pick<ClientServices, "config" | "ports" | "view" | "machine">;
 
 /** Prometheus cannot read settings, so a serving server evaluates the conditions that depend on them. */
 export function healthReadings(server: Server, families: readonly MetricFamily[]): HealthReadings {
@@ -32,6 +33,9 @@ export function healthReadings(server: Server, families: readonly MetricFamily[]
   );
   if (membership) settings.push({ group: "other", key: MENAGERIE_VERSION, value: settingsHash(server) });
   if (membership) settings.push({ group: "membership", key: "server.N", value: votingText(membership) });
+  if (membership)
+    for (const [key, value] of Object.entries(loadedTrust(server.ports)))
+      settings.push({ group: "trust", key, value });
   return {
     findings: findings
       .filter(({ level }) => level !== "advice")

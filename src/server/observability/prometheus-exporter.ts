@@ -115,6 +115,7 @@ export class PrometheusExporter {
     const safety = view.quorum()?.safety;
     yield* ownMetrics({
       safety: safety && safetyLabels(safety),
+      wallMs: ports.clock.now().wallMs,
       version: MENAGERIE_VERSION,
       serverId: config.files.serverId,
       role: isServing ? view.serverState() : null,

@@ -40,6 +40,12 @@ export class RevocationList {
     this.#hasKeys = [...this.#serialNumbers].some(isKeyEntry);
   }
 
+  /** Each revoked serial number, with the name of its issuer. */
+  get entries(): string[] {
+    const issuer = hexOf(this.#issuer);
+    return [...this.#serialNumbers].map((serialNumber) => `${issuer} ${serialNumber}`);
+  }
+
   /** Whether the list has the name of the certificate's issuer. */
   covers(certificate: X509Certificate): boolean {
     return this.#issuer.equals(certificateFields(certificate).issuer);

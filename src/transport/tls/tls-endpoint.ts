@@ -18,6 +18,7 @@ import type { AcceptingThreads, AcceptObserver, HandshakeObserver, TlsAcceptor }
 import { TlsContext, type TlsContextOptions } from "./tls-context.ts";
 import type { DecodedStores } from "./tls-material.ts";
 import { acceptingSettings, diallingSettings, type TlsSettings } from "./tls-settings.ts";
+import { type TrustChecksums, trustChecksums } from "./trust-checksums.ts";
 
 /** The first byte of a TLS handshake. No plain greeting of ZooKeeper or HTTP begins with it. */
 const HANDSHAKE_RECORD = 0x16;
@@ -116,6 +117,15 @@ export class TlsEndpoint implements TlsAcceptor {
       (each) => !expiries.some((other) => isDeepStrictEqual(each, other)),
     );
     yield* this.#clientCertificates;
+  }
+
+  /** What has been loaded for the connections that this side accepts, and for those that it dials. */
+  loadedTrust(): { readonly prefix: string; readonly checksums: TrustChecksums }[] {
+    const { prefix } = this.#options;
+    return [...this.#peers.keys()].map(({ current }) => ({
+      prefix,
+      checksums: trustChecksums(current.trust),
+    }));
   }
 
   /** The keys, such as `ssl.*`, whose changed files cannot be loaded. */

@@ -379,6 +379,12 @@ it("alerts fire for members that differ, in the edited metrics of a real ensembl
       MembershipsDiffer: [[0, "participant 3", "observer 3"]],
       TimeoutsDiffer: [[0, 'key="tickTime",value="', "$&1"]],
       SettingsDiffer: [[0, /group="other".*value="/, "$&1"]],
+      TrustDiffers: [0, 1].map((at) => [
+        at,
+        /^menagerie_shared_setting\{/m,
+        `$&group="trust",key="ssl.crl",value="${at}"} 1\n$&`,
+      ]),
+      VoterUnverified: [[1, /$/, 'unverified_voter{key="3"} 1\n']],
       FeaturesDiffer: [[0, 'key="jute.maxbuffer",value="', "$&1"]],
       RulesNotEnforced: [
         [0, /^rule_count .*\n/m, ""],
@@ -408,6 +414,18 @@ it("alerts fire for members that differ, in the edited metrics of a real ensembl
         }),
       ),
     );
+});
+
+it("an alert fires for clocks that differ", async () => {
+  let aheadS = 0;
+  const clock = (seconds: number): string => `menagerie_info 1\nmenagerie_clock_seconds ${seconds}\n`;
+  const ports = [
+    await serve(() => clock(Date.now() / 1000)),
+    await serve(() => clock(Date.now() / 1000 + aheadS)),
+  ];
+  const { fires, scrapes } = await watchAlerts(ports);
+  await scrapes();
+  await fires("ClocksDiffer", () => (aheadS = 10));
 });
 
 it("an alert fires when there is no server to scrape", async () => {

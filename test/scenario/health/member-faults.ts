@@ -2,7 +2,7 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, expect, onTestFinished, vi } from "vitest";
-import { safetyLines } from "../../../src/admin/safety-report.ts";
+import { safetyLines, unverifiedVoterLines } from "../../../src/admin/safety-report.ts";
 import { type ConnectOptions, connect, connectLazily } from "../../../src/client/index.ts";
 import type { SafetyStatus } from "../../../src/core/zab/lineage/safety-status.ts";
 import { EnsembleMonitor } from "../../../src/monitor/ensemble-monitor.ts";
@@ -317,6 +317,20 @@ function withGauges(gauges: Record<string, number>): () => Promise<Examination> 
     );
 }
 
+/** Replaces fields of each member's `admn`. The scenario tests cause real differences. */
+function withOwnFacts(fieldsOf: (index: number) => object): () => Promise<Examination> {
+  return () =>
+    examine(
+      running(healthy).map((member, index) => ({
+        ...member,
+        async word(word) {
+          const text = await member.word(word);
+          return word === "admn" ? JSON.stringify({ ...JSON.parse(text), ...fieldsOf(index) }) : text;
+        },
+      })),
+    );
+}
+
 const SAFETY = { reason: "other-ensemble", server: 2, detail: "the data differs" } as const;
 
 /** Members whose `srvr` reports a safety status. The scenario tests cause real ones. */
@@ -335,6 +349,16 @@ const EDITED: Faults = {
   "server-stays-out": () =>
     examine([leaderOf(healthy), ...reporting(running(lost), { ...SAFETY, state: "staying-out" })]),
   "doubtful-txns": edited("follower", { zk_set_aside_doubtful: 1 }),
+  "voter-unverified": () =>
+    examine(
+      running(healthy).map((member) => ({
+        ...member,
+        word: async (word) =>
+          (await member.word(word)) + (word === "srvr" ? unverifiedVoterLines([4]).join("") : ""),
+      })),
+    ),
+  "clocks-differ": withOwnFacts((index) => ({ timeMs: Date.now() + index * 3_600_000 })),
+  "trust-differs": withOwnFacts((index) => ({ trust: { "ssl.crl": index === 0 ? "none" : "0123456789ab" } })),
   "follower-without-vote": edited("leader", { zk_synced_non_voting_followers: 1 }),
   "releases-differ": edited("follower", APACHE),
   "rule-damaged": edited("follower", { zk_rule_damaged_count: 1 }),

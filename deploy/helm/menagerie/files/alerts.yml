@@ -72,6 +72,15 @@ groups:
           condition: standalone-among-members
           summary: "{{ $labels.instance }}: One of several servers is standalone."
           description: It replicates nothing. Clients with this list of servers see different trees. If it is meant to be alone, examine it alone. If the others are an ensemble with the right data, back this server up, stop it, give it the ensemble's server lines, and empty it by menagerie recover with --discard.
+      - alert: MenagerieVoterUnverified
+        expr: unverified_voter == 1
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          condition: voter-unverified
+          summary: The missing voter {{ $labels.key }} of {{ $labels.job }} may have writes that the others lack, so keep its disk
+          description: The ensemble has elected a leader without that voter, and needed a member that had lost data to do so. Do not empty, replace or remove that voter. Start it with its data, so that it compares its history with the ensemble's. If it cannot start, copy its data directory first. See docs/guides/recovery.md.
       - alert: MenagerieFollowerMissing
         expr: synced_followers < quorum_size - 1
         for: 5m
@@ -135,6 +144,24 @@ groups:
           condition: settings-differ
           summary: The servers of {{ $labels.job }} have different settings, which menagerie doctor lists
           description: Backups, limits or access then depend on which server leads, or on the server of a client. Use the same values on all members, for example with menagerie apply.
+      - alert: MenagerieTrustDiffers
+        expr: count by (job, key) (count by (job, key, value) (menagerie_shared_setting{group="trust"})) > 1
+        for: 30m
+        labels:
+          severity: warning
+        annotations:
+          condition: trust-differs
+          summary: The servers of {{ $labels.job }} have loaded different contents for {{ $labels.key }}
+          description: One server admits a certificate that another rejects, so a revoked client may still connect. If a change of certificates is in progress, let it finish. Otherwise give all members the same files, for example with menagerie apply, and restart a member that does not reload them.
+      - alert: MenagerieClocksDiffer
+        expr: max by (job) (menagerie_clock_seconds - timestamp(menagerie_clock_seconds) - on (job, instance) scrape_duration_seconds) - min by (job) (menagerie_clock_seconds - timestamp(menagerie_clock_seconds)) > 5
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          condition: clocks-differ
+          summary: The clocks of the servers of {{ $labels.job }} differ by {{ $value | humanizeDuration }}
+          description: TTL znodes, expiring rules, certificates, and the times and retention of history and backups depend on which server leads or is asked. A clock that is ahead deletes data early. Synchronise the clocks of all hosts, for example with chrony or systemd-timesyncd.
       - alert: MenagerieRulesNotEnforced
         expr: (znode_count unless rule_count) and on (job) rule_count > 0
         for: 15m
@@ -410,7 +437,7 @@ groups:
           summary: "{{ $labels.instance }}: The last scheduled backup has failed."
           description: A restore would lose all writes since the last successful backup. The server's log gives the reason. The server retries within five minutes.
       - alert: MenagerieBackupOverdue
-        expr: time() - max by (job) (backup_last_success_time) > 3 * 3600
+        expr: time() - max by (job) (backup_last_success_time < time() + 86400 or backup_last_success_time * 0) > 3 * 3600
         for: 15m
         labels:
           severity: warning

@@ -13,10 +13,12 @@ function insight(
   });
 }
 
-/** The events with an id above `after`, the space on the disks, and what runs out or expires. */
-export const timeline = insight(async ({ insights }, after) => ({
+/** The events with an id above `after`, the space on the disks, what runs out or expires, the loaded CAs, and the time. */
+export const timeline = insight(async ({ insights, view }, after) => ({
   disks: await insights.disks(),
   problems: insights.problems(),
+  trust: insights.trust?.() ?? {},
+  time: view.now().wallMs,
   events: insights.timeline().filter(({ id }) => id > after),
 }));
 
