@@ -18,6 +18,7 @@ export const RELEASED_COMMITS = [
   "91945877",
   "5f255831",
   "6aa2a61d",
+  "d8d3ecb3",
 ] as const;
 
 const BUILDS = join(REPOSITORY, ".cache/reliability/releases");

@@ -9,8 +9,9 @@ import { freePort } from "../../test/support/free-port.ts";
 import { spawnChild } from "../../test/support/processes/spawn-child.ts";
 import { REPOSITORY } from "../../test/support/repository/root.ts";
 import { ProxyProcess } from "../../test/support/servers/proxy-process.ts";
-import type { ServerProcess } from "../../test/support/servers/server-process.ts";
+import type { ConfigEntries, ServerProcess } from "../../test/support/servers/server-process.ts";
 import { until } from "../../test/support/until.ts";
+import { saveText } from "../reports/files.ts";
 import { TREE_BYTES_MAX } from "./bulk-churn.ts";
 
 /** What docs/guides/install.md asks for, with the 16 MB of data that the soak keeps at most. */
@@ -18,6 +19,7 @@ export const DISK_BYTES = 1e9 + 5 * 16e6;
 export const BACKUPS_KEPT = 2;
 export const CACHED_VALUES = 1800;
 export const DEADLINE_MS = 90_000;
+const HOSTS_MAX = 8;
 const YEAR_MS = 365 * 86_400_000;
 const HERE = join(REPOSITORY, "reliability/soak");
 
@@ -30,7 +32,11 @@ const ACCELERATED = {
   snapCount: 4000,
   treeMemoryLimit: TREE_BYTES_MAX,
 };
-const PROPERTIES = { "zookeeper.extendedTypesEnabled": "true", "znode.container.checkIntervalMs": "2000" };
+const PROPERTIES = {
+  "zookeeper.extendedTypesEnabled": "true",
+  "zookeeper.enforceQuota": "true",
+  "znode.container.checkIntervalMs": "2000",
+};
 
 /** The ensemble from `init` on the documented disks, with the programs that run beside it. It needs a mount namespace. */
 export class Installation {
@@ -42,6 +48,18 @@ export class Installation {
   servicePort = 0;
   /** When the first certificates of all servers and clients expire. */
   expiryMs = 0;
+  readonly #removed: ServerProcess[] = [];
+  #settings: ConfigEntries = {};
+  #programOf: (member: ServerProcess) => string | undefined = () => undefined;
+
+  get backups(): string {
+    return join(this.setup.directory, "backups");
+  }
+
+  /** A connect string that also has the hosts that will be added. */
+  get allAddresses(): string {
+    return Array.from({ length: HOSTS_MAX }, (_, at) => `${hostOf(at + 1)}:${this.setup.port}`).join();
+  }
 
   get members(): readonly ServerProcess[] {
     return this.setup.members;
@@ -55,25 +73,52 @@ export class Installation {
   /** @param validMs what is left of the certificates' year */
   async start(validMs: number): Promise<void> {
     mkdirSync(this.probes);
-    await this.#initialise(validMs);
+    const clock = `const now=Date.now;Date.now=()=>now()-${YEAR_MS - validMs}`;
+    process.env.NODE_OPTIONS = `--import=data:text/javascript,${encodeURIComponent(clock)}`;
+    await this.#initialise(REPOSITORY);
+    this.expiryMs = Date.now() + validMs;
     Object.assign(process.env, {
       NODE_OPTIONS: `--require=${JSON.stringify(join(HERE, "probe.cjs"))}`,
       SOAK_PROBES: this.probes,
     });
-    for (const member of this.members) {
-      member.configure(ACCELERATED);
-      mountDisk(member.dataDir);
-      this.launch(member);
-    }
-    await this.untilServing();
-    await this.setup.asAdmin("rule", "add", "identity", "x509:CN=batch", "requests=100");
-    await this.#createZnodes();
+    this.#settings = ACCELERATED;
+    this.#programOf = (member) => (member === this.restarted ? join(HERE, "short-epochs.mjs") : undefined);
+    await this.#startEnsemble();
     await this.#startPrograms();
   }
 
+  /** Installs an earlier release, with the intervals of `init`, and starts no program but the proxy. */
+  async startForMaintenance(checkout: string): Promise<void> {
+    await this.#initialise(checkout);
+    this.#programOf = () => join(this.setup.checkout, "dist/bin/zk-server.js");
+    await this.#startEnsemble();
+  }
+
+  /** From now on, the commands and every server that starts are those of this checkout. */
+  upgrade(): void {
+    this.setup.checkout = REPOSITORY;
+  }
+
   launch(member: ServerProcess): void {
-    const program = member === this.restarted ? join(HERE, "short-epochs.mjs") : undefined;
+    const program = this.#programOf(member);
     member.launch({ systemProperties: PROPERTIES, ...(program && { program }) });
+  }
+
+  /** Starts the server of a new host, and returns it with the address that `member add` takes. */
+  async addHost(): Promise<{ member: ServerProcess; address: string }> {
+    const member = await this.setup.add(hostOf(this.members.length + this.#removed.length + 1));
+    const line = new RegExp(`^server\\.${member.sid}=(.*)$`, "m").exec(
+      readFileSync(member.configFile, "utf8"),
+    )!;
+    this.#install(member);
+    this.#listServers();
+    return { member, address: line[1]! };
+  }
+
+  async removeHost(member: ServerProcess): Promise<void> {
+    await member.stop();
+    this.#removed.push(...this.setup.members.splice(this.members.indexOf(member), 1));
+    this.#listServers();
   }
 
   async untilServing(): Promise<void> {
@@ -97,22 +142,58 @@ export class Installation {
     return readFileSync(join(this.directory, `${name}.log`), "utf8");
   }
 
+  saveLogs(folder: string, prefix = ""): void {
+    for (const member of this.#everyServer)
+      saveText(folder, `${prefix}server-${member.sid}.log`, member.log());
+    for (const name of this.programs.keys()) saveText(folder, `${prefix}${name}.log`, this.outputOf(name));
+    saveText(folder, `${prefix}proxy.log`, this.proxy?.log ?? "");
+  }
+
   async dispose(): Promise<void> {
     for (const program of this.programs.values()) program.kill("SIGKILL");
     await this.proxy?.end("SIGKILL");
-    for (const member of this.setup?.members ?? []) {
+    for (const member of this.#everyServer) {
       await member.kill();
       execFileSync("sh", ["-c", 'umount -l "$0" || true', member.dataDir]);
     }
     rmSync(this.directory, { recursive: true, force: true });
+    delete process.env.NODE_OPTIONS;
   }
 
-  async #initialise(validMs: number): Promise<void> {
-    const clock = `const now=Date.now;Date.now=()=>now()-${YEAR_MS - validMs}`;
-    process.env.NODE_OPTIONS = `--import=data:text/javascript,${encodeURIComponent(clock)}`;
-    this.setup = await ProductionSetup.write(join(this.directory, "ensemble"));
+  get #everyServer(): ServerProcess[] {
+    return [...(this.setup?.members ?? []), ...this.#removed];
+  }
+
+  async #initialise(checkout: string): Promise<void> {
+    this.setup = await ProductionSetup.write(
+      join(this.directory, "ensemble"),
+      [1, 2, 3].map(hostOf),
+      checkout,
+    );
     await this.setup.asAdmin("certs", "client", "app", "--dir", join(this.setup.directory, "certs"));
-    this.expiryMs = Date.now() + validMs;
+  }
+
+  async #startEnsemble(): Promise<void> {
+    for (const member of this.members) this.#install(member);
+    await this.untilServing();
+    await this.setup.asAdmin("rule", "add", "identity", "x509:CN=batch", "requests=100");
+    await this.#createZnodes();
+    this.proxy = await ProxyProcess.start(this.setup.variables.MENAGERIE_SERVER!, ...this.#tlsFlags);
+  }
+
+  #install(member: ServerProcess): void {
+    member.configure(this.#settings);
+    mountDisk(member.dataDir);
+    this.launch(member);
+  }
+
+  #listServers(): void {
+    this.setup.variables.MENAGERIE_SERVER = this.members.map(({ address }) => address).join();
+  }
+
+  get #tlsFlags(): string[] {
+    const certs = join(this.setup.directory, "certs/app");
+    return ["--ca", join(certs, "truststore.pem"), "--cert", join(certs, "keystore.pem")];
   }
 
   async #createZnodes(): Promise<void> {
@@ -135,36 +216,31 @@ export class Installation {
     ]);
   }
 
+  startExport(servers: string): void {
+    const command = [process.execPath, join(REPOSITORY, "dist/bin/menagerie.js"), "export", "/app/files"];
+    this.run("export", [...command, "--dir", "files", "--watch", "--server", servers, ...this.#tlsFlags]);
+  }
+
   async #startPrograms(): Promise<void> {
     const certs = join(this.setup.directory, "certs/app");
-    const tls = ["--ca", join(certs, "truststore.pem"), "--cert", join(certs, "keystore.pem")];
-    this.proxy = await ProxyProcess.start(this.setup.variables.MENAGERIE_SERVER!, ...tls);
     // The export knows only the member that restarts, so that it must reconnect with a renewed certificate.
-    const { address } = this.restarted;
-    const command = join(REPOSITORY, "dist/bin/menagerie.js");
-    this.#run("export", [
-      command,
-      "export",
-      "/app/files",
-      "--dir",
-      "files",
-      "--watch",
-      "--server",
-      address,
-      ...tls,
-    ]);
-    this.#run("cache", [join(HERE, "cache-program.mjs"), this.members[1]!.address, certs]);
+    this.startExport(this.restarted.address);
+    this.run("cache", [process.execPath, join(HERE, "cache-program.mjs"), this.members[1]!.address, certs]);
     this.servicePort = await freePort();
     const env = { ZOOKEEPER: this.proxy.address, PORT: String(this.servicePort), SCHEDULE: "*/2 * * * * *" };
-    this.#run("service", [await buildService()], env);
+    this.run("service", [process.execPath, await buildService()], env);
     await until("the cache has started", () => this.outputOf("cache").includes("started"), DEADLINE_MS);
   }
 
-  #run(name: string, args: readonly string[], env: Record<string, string> = {}): void {
+  run(name: string, command: readonly string[], env: Record<string, string> = {}): void {
     const output = openSync(join(this.directory, `${name}.log`), "a");
     const stdio = ["ignore" as const, output, output];
-    this.programs.set(name, spawnChild([process.execPath, ...args], { cwd: this.directory, env, stdio }));
+    this.programs.set(name, spawnChild(command, { cwd: this.directory, env, stdio }));
   }
+}
+
+function hostOf(number: number): string {
+  return `127.0.0.${number}`;
 }
 
 function mountDisk(directory: string): void {

@@ -56,7 +56,6 @@ export function diskBytesOf({ members }: Installation): number {
 }
 
 /** The series of backups that are stored now. */
-export function backupSeriesOf({ setup }: Installation): string[] {
-  const location = join(setup.directory, "backups");
+export function backupSeriesOf({ backups: location }: Installation): string[] {
   return existsSync(location) ? [...new Set(readdirSync(location).filter(isPartName).map(seriesOf))] : [];
 }

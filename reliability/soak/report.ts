@@ -3,6 +3,7 @@ import { type CheckVerdict, count, MIB, table, writeReport } from "../reports/re
 import { TREE_BYTES_MAX } from "./bulk-churn.ts";
 import { earlyAndLate, isFlat } from "./growth.ts";
 import { BACKUPS_KEPT, DISK_BYTES } from "./installation.ts";
+import type { MaintenanceFindings } from "./maintenance/maintenance-run.ts";
 import type { Soak } from "./soak-run.ts";
 import type { Month } from "./year.ts";
 
@@ -31,7 +32,15 @@ const FIGURES: readonly Figure[] = [
 ];
 
 /** Writes the report of a stored soak. Returns the exit code. */
-export function reportSoak(folder: string): number {
+export function reportSoak(folder: string, parts: { hasMaintenance: boolean; hasYear: boolean }): number {
+  const events = parts.hasMaintenance ? loadJson<MaintenanceFindings>(folder, "maintenance") : {};
+  const scope = "every feature works afterwards, within the manual's limits";
+  const { paragraphs, verdicts } = parts.hasYear ? yearReport(folder) : { paragraphs: [], verdicts: [] };
+  const ofEvents = Object.entries(events).map(([check, findings]) => ({ check, scope, findings }));
+  return writeReport(folder, "Soak", paragraphs, [...ofEvents, ...verdicts]);
+}
+
+function yearReport(folder: string): { paragraphs: string[]; verdicts: CheckVerdict[] } {
   const { months, findings } = loadJson<Soak>(folder, "run");
   const requests = months.reduce((sum, month) => sum + month.requests, 0);
   const paragraphs = [
@@ -74,7 +83,7 @@ export function reportSoak(folder: string): number {
     );
     verdicts.push(...FIGURES.map((figure) => level(figure, months)), boundedBackups(months));
   }
-  return writeReport(folder, "Soak", paragraphs, verdicts);
+  return { paragraphs, verdicts };
 }
 
 const processesOf = (months: readonly Month[]): string[] => Object.keys(months[0]!.usages);

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Client } from "../../src/client/index.ts";
 import { until } from "../../test/support/until.ts";
-import { saveJson, saveText } from "../reports/files.ts";
+import { saveJson } from "../reports/files.ts";
 import { MIB } from "../reports/report.ts";
 import { DEADLINE_MS, DISK_BYTES, Installation } from "./installation.ts";
 import { diskBytesOf } from "./measure.ts";
@@ -55,11 +55,8 @@ export async function runSoak(size: YearSize, folder: string): Promise<void> {
         soak.findings.requests.push(
           `server ${member.sid} has exited, and a disk has ${Math.max(0, Math.round((DISK_BYTES - diskBytesOf(installation)) / MIB))} MiB free`,
         );
-      saveText(folder, `server-${member.sid}.log`, member.log());
     }
-    for (const name of installation.programs.keys())
-      saveText(folder, `${name}.log`, installation.outputOf(name));
-    saveText(folder, "proxy.log", installation.proxy?.log ?? "");
+    installation.saveLogs(folder);
     saveJson(folder, "run", soak);
     await installation.dispose();
     await Promise.all(clients.map((client) => client.close({ session: "keep" })));

@@ -1,5 +1,6 @@
 import { existsSync, readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
+import { REPOSITORY } from "../../support/repository/root.ts";
 
 /** Where scripts/interop.mjs installed the peers (test/interop/peers/install.mjs writes it). */
 export interface Peers {
@@ -20,7 +21,7 @@ export interface Peers {
   readonly secureC: string;
 }
 
-export const REPOSITORY: string = resolve(import.meta.dirname, "../../..");
+export { REPOSITORY };
 export const PROGRAMS: string = resolve(import.meta.dirname, "../peers");
 
 /** Throws when the peers are not installed: a real client is never skipped. */

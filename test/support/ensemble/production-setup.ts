@@ -11,7 +11,6 @@ import { ServerProcess } from "../servers/server-process.ts";
 
 const HOSTS = ["127.0.0.1", "127.0.0.2", "127.0.0.3"];
 const PORT_OFFSETS = [0, 1, 2, 3, 4];
-const PROGRAM = join(REPOSITORY, "dist/bin/menagerie.js");
 const DEADLINE_MS = 120_000;
 
 /** The unchanged output of `menagerie init` for loopback addresses, and what an installation runs beside it. */
@@ -23,53 +22,66 @@ export class ProductionSetup {
   readonly members: ServerProcess[] = [];
   /** The variables of admin.env. */
   readonly variables: Record<string, string> = {};
+  checkout: string;
   /** Gives its clients the certificate `app`. */
   proxy!: ProxyProcess;
   /** Has the certificate `app`, and can move its session. */
   client!: Client;
 
-  private constructor(directory: string, port: number) {
+  private constructor(directory: string, port: number, checkout: string) {
+    this.checkout = checkout;
     this.directory = directory;
     this.port = port;
     this.adminPort = port + 3;
     this.metricsPort = port + 4;
   }
 
-  static async write(directory: string, hosts: readonly string[] = HOSTS): Promise<ProductionSetup> {
+  /** @param checkout whose `menagerie` runs the commands, until {@link checkout} is changed */
+  static async write(
+    directory: string,
+    hosts: readonly string[] = HOSTS,
+    checkout = REPOSITORY,
+  ): Promise<ProductionSetup> {
     const port = await freeBasePort(PORT_OFFSETS);
-    const setup = new ProductionSetup(directory, port);
-    await setup.asAdmin(
-      "init",
-      ...hosts,
-      "--dir",
-      directory,
-      "--ports",
-      PORT_OFFSETS.map((offset) => port + offset).join(),
-    );
+    const setup = new ProductionSetup(directory, port, checkout);
+    await setup.#init(hosts, "--ports", PORT_OFFSETS.map((offset) => port + offset).join());
+    return setup;
+  }
+
+  /** Writes the folder of another host with `init --add`. Its server is neither started nor added to the ensemble. */
+  async add(host: string): Promise<ServerProcess> {
+    await this.#init([host], "--add");
+    return this.members.at(-1)!;
+  }
+
+  async #init(hosts: readonly string[], ...flags: string[]): Promise<void> {
+    const { directory, port } = this;
+    await this.asAdmin("init", ...hosts, "--dir", directory, ...flags);
     for (const [, name, value] of readFileSync(join(directory, "admin.env"), "utf8").matchAll(
       /^export (\w+)=(.*)$/gm,
     ))
-      setup.variables[name!] = value!;
-    for (const [index, host] of hosts.entries()) {
+      this.variables[name!] = value!;
+    for (const host of hosts) {
+      const dataDir = join(directory, host);
+      const sid = Number(readFileSync(join(dataDir, "myid"), "utf8"));
       const line = {
-        sid: index + 1,
+        sid,
         role: "participant",
         host,
         client: port,
         quorum: port + 1,
         election: port + 2,
       } as const;
-      const dataDir = join(directory, host);
-      const options = { line, host, directory: dataDir, dataDir, tls: setup.pemOf("admin") };
-      setup.members.push(new ServerProcess("menagerie", options, port));
+      const options = { line, host, directory: dataDir, dataDir, tls: this.pemOf("admin") };
+      this.members.push(new ServerProcess("menagerie", options, port));
     }
-    return setup;
   }
 
   /** Runs `menagerie` after `. admin.env`, and resolves with its output. Rejects if the command fails. */
   async asAdmin(...args: string[]): Promise<string> {
     const env = { ...process.env, ...NO_EXTRA_CAS, HOME: this.directory, ...this.variables };
-    return (await promisify(execFile)(process.execPath, [PROGRAM, ...args], { env, timeout: DEADLINE_MS }))
+    const program = join(this.checkout, "dist/bin/menagerie.js");
+    return (await promisify(execFile)(process.execPath, [program, ...args], { env, timeout: DEADLINE_MS }))
       .stdout;
   }
 

@@ -1,0 +1,103 @@
+import { type Client, connect } from "../../../src/client/index.ts";
+import { buildProduct, productOf, RELEASED_COMMITS } from "../../drills/products.ts";
+import { saveJson } from "../../reports/files.ts";
+import { DEADLINE_MS, Installation } from "../installation.ts";
+import { checkAccess, checkExpiry } from "./access-checks.ts";
+import { checkBackups } from "./backup-check.ts";
+import { EVENTS, Operator } from "./events.ts";
+import type { FeatureCheck, Site, StartCheck } from "./feature-check.ts";
+import { checkAuthors, checkFeed, checkRedactions, checkUndo } from "./history-checks.ts";
+import { checkExport, checkHealth, checkProxy } from "./program-checks.ts";
+import { checkRecipes } from "./recipe-check.ts";
+import { SteadyLoad } from "./steady-load.ts";
+
+/** What was found after each event, by its name. It is stored as maintenance.json. */
+export type MaintenanceFindings = Record<string, string[]>;
+
+const CHECKS: readonly StartCheck[] = [
+  checkAccess,
+  checkExpiry,
+  checkBackups,
+  checkUndo,
+  checkAuthors,
+  checkRedactions,
+  checkFeed,
+  checkRecipes,
+  checkProxy,
+  checkExport,
+  checkHealth,
+];
+const NOT_RUN = "the event did not end";
+const SESSION = { sessionTimeoutMs: 40_000, connectDeadlineMs: DEADLINE_MS };
+
+/** Returns the built checkout of the previous release. Its first build needs the network. */
+export function previousRelease(): string {
+  const commit = RELEASED_COMMITS.at(-1)!;
+  buildProduct(commit);
+  return productOf(commit).checkout!;
+}
+
+/**
+ * Takes the ensemble of `init` through routine maintenance while all features are in use, and checks each of them after
+ * each event. The intervals are those of `init`, because frequent backups would hide a hole.
+ */
+export async function runMaintenance(events: readonly string[], folder: string): Promise<void> {
+  const findings: MaintenanceFindings = Object.fromEntries(events.map((name) => [name, [NOT_RUN]]));
+  const installation = new Installation();
+  const ending = new AbortController();
+  const clients: Client[] = [];
+  try {
+    await installation.startForMaintenance(previousRelease());
+    for (const name of ["admin", "app", "app"])
+      clients.push(
+        await connect(installation.allAddresses, { tls: installation.setup.pemOf(name), ...SESSION }),
+      );
+    const [admin, ...apps] = clients as [Client, Client, Client];
+    const site: Site = { installation, admin, apps, signal: ending.signal };
+    const load = await SteadyLoad.start(site);
+    const checks: FeatureCheck[] = [load, checkSessions(clients)];
+    for (const start of CHECKS) checks.push(await start(site));
+    const operator = new Operator(installation, load);
+    for (const name of events) {
+      findings[name] = await runEvent(name, operator, checks);
+      console.log(`${name} has ended with ${findings[name].length} findings`);
+    }
+  } catch (error) {
+    Object.values(findings)
+      .find(([first]) => first === NOT_RUN)!
+      .push(String(error));
+  } finally {
+    ending.abort();
+    installation.saveLogs(folder, "maintenance-");
+    saveJson(folder, "maintenance", findings);
+    await Promise.all(clients.map((client) => client.close({ session: "keep" })));
+    await installation.dispose();
+  }
+}
+
+async function runEvent(
+  name: string,
+  operator: Operator,
+  checks: readonly FeatureCheck[],
+): Promise<string[]> {
+  for (const check of checks) await check.before?.(name);
+  const { withoutHistory = [], lostDisks = [] } = await EVENTS[name]!(operator);
+  await operator.installation.untilServing();
+  const event = {
+    name,
+    withoutHistory: new Set(withoutHistory.map(({ sid }) => sid)),
+    lostDisks: new Set(lostDisks.map(({ sid }) => sid)),
+  };
+  return (await Promise.all(checks.map((check) => check.after(event)))).flat();
+}
+
+function checkSessions(clients: readonly Client[]): FeatureCheck {
+  const idsNow = (): string => clients.map(({ session }) => session?.id).join();
+  let ids = "";
+  return {
+    async before() {
+      ids = idsNow();
+    },
+    after: async () => (ids === idsNow() ? [] : ["a session has ended"]),
+  };
+}
