@@ -14,3 +14,6 @@ export function metricsAt(rate: number): Record<"p99" | "p50" | "load", Metric> 
     load: cost(`load of the machine ${at}`, "%"),
   };
 }
+
+/** The highest rate is measured first after an idle period, and again at the end of the round. */
+export const CONTINUED_P99: Metric = cost(`${metricsAt(RATES[0]).p99.name}, under continuous load`, "ms");

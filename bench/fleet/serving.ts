@@ -10,7 +10,7 @@ import { takeGarbage } from "../servers/process-probes.ts";
 import { measureRounds } from "../suites/steady.ts";
 import { CPU_COST, cost, P50, P99, RATE, type Workload } from "../workloads.ts";
 import { FLUSH_DELAY_MS, Fleet, type FleetLoad, type FleetSettings } from "./fleet.ts";
-import { metricsAt, RATES } from "./rates.ts";
+import { CONTINUED_P99, metricsAt, RATES } from "./rates.ts";
 import { TLS_FLEET } from "./reconnecting.ts";
 
 /** With this timeout the idle side's sessions ping rarely. Under an open-loop load they ping as with one of 10 s. */
@@ -91,10 +91,12 @@ export const serving = (ioThreads?: number): Workload => ({
       // At every rate, the p99 comes from at least 4,000 writes with the default sizes.
       const middle = await atRate(fleet, MIDDLE_RATE, 2 * seconds * 1000);
       const low = await atRate(fleet, LOW_RATE, 4 * seconds * 1000);
+      const continued = await atRate(fleet, HIGH_RATE, 2 * seconds * 1000);
       const fanOutMs = await fleet.fanOut(FAN_OUT_BYTES);
       const peakMib = cluster.peakMib / cluster.processes.length;
       return [
         ...[high, middle, low].flatMap((each) => each.figures),
+        P99.of(continued),
         bytes / high.count,
         minor,
         full,
@@ -105,6 +107,7 @@ export const serving = (ioThreads?: number): Workload => ({
     });
     const metrics = [
       ...RATES.flatMap((rate) => Object.values(metricsAt(rate))),
+      CONTINUED_P99,
       cost("allocated by all servers", "bytes/request"),
       { ...cost("minor collections", "in a round"), isCount: true },
       { ...cost("full collections", "in a round"), isCount: true },

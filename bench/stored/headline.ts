@@ -1,5 +1,5 @@
 import { tableOf } from "../../test/support/repository/generated-section.ts";
-import { metricsAt } from "../fleet/rates.ts";
+import { CONTINUED_P99, metricsAt } from "../fleet/rates.ts";
 import { figureOf, figureText } from "../report.ts";
 import type { StoredResult } from "./stored-results.ts";
 import { ratioOf } from "./tables.ts";
@@ -12,7 +12,8 @@ const ROWS = [
   ["Production workload: memory of one server", "production", "RSS"],
   ["Time to connect 3,000 TLS sessions after a start", "first-minute", "all sessions are connected"],
   ["p99 of their writes once warm, at 2,000 requests a second", "serving", metricsAt(2000).p99.name],
-  ["p99 of their writes once warm, at 4,000 requests a second", "serving", metricsAt(4000).p99.name],
+  ["The same at 4,000 requests a second, after an idle minute", "serving", metricsAt(4000).p99.name],
+  ["The same at 4,000 requests a second, under continuous load", "serving", CONTINUED_P99.name],
 ] as const;
 
 /** Renders the README's comparison with Apache. A row whose result is not stored is omitted. */
