@@ -136,7 +136,8 @@ export class BackupRun {
       if (!(await this.#catchUp(series, now))) return this.#addFull(now, await gap());
       const first = series.chain[0]!;
       const sinceMs = first.regularMs ?? first.to.timeMs;
-      if (fullIntervalMs === 0 || now.timeMs - sinceMs < fullIntervalMs) {
+      // A time far in the future stems from a wrong clock, and must not put the next full backup off until then.
+      if (fullIntervalMs === 0 || Math.abs(now.timeMs - sinceMs) < fullIntervalMs) {
         if (!isOutgrown(series.chain)) return now;
         regularMs = sinceMs;
       }

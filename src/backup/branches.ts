@@ -50,9 +50,9 @@ export function startOf(catalog: Catalog): string | undefined {
   return first?.branchStart ?? first?.name;
 }
 
-/** Whether nothing was added to a branch since `other` began. */
+/** Whether nothing was added to a branch since `other` began. Its last part may have come from a slow clock. */
 export function endsBefore(branch: Branch, other: Branch): boolean {
-  return endMsOf(branch) < other.parts[0]!.to.timeMs;
+  return branch.parts.every(({ to }) => to.timeMs < other.parts[0]!.to.timeMs);
 }
 
 /** Whether another branch has taken the place of this one, as after a total loss. */

@@ -1,4 +1,5 @@
 import { shellWords } from "../base/shell-words.ts";
+import { believedTimes } from "../storage/believed-times.ts";
 import {
   type BackupArchive,
   type Catalog,
@@ -34,9 +35,14 @@ export async function prune(
   { keepCount, fullIntervalMs, nowMs, protectedSeries }: Retention,
   warn: (text: string) => void,
 ): Promise<string[]> {
-  const hasAge = ({ to }: Part, intervals: number) =>
-    fullIntervalMs === 0 || nowMs - to.timeMs >= intervals * fullIntervalMs;
   const allFulls = catalog.filter(isReadable).filter(({ parent }) => parent === null);
+  const timesMs = believedTimes(
+    allFulls.map(({ to }) => to.timeMs),
+    nowMs,
+  );
+  const hasAge = (full: Part, intervals: number) =>
+    fullIntervalMs === 0 ||
+    Math.max(0, nowMs - timesMs[allFulls.indexOf(full)]!) >= intervals * fullIntervalMs;
   const young = new Set(
     allFulls.filter((full) => !hasAge(full, keepCount)).map(({ name }) => seriesOf(name)),
   );

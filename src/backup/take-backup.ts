@@ -139,5 +139,8 @@ async function ownBranch(
 /** Whether a source can be behind a backup of its own ensemble: as a slow member, or as a data directory. */
 function mayLag(now: Checkpoint, end: Checkpoint): boolean {
   if (now.zxid >= end.zxid || isStandalone(now)) return false;
-  return !now.servers || (epochOf(now.zxid) === epochOf(end.zxid) && now.timeMs - end.timeMs < LAG_MS_MAX);
+  return (
+    !now.servers ||
+    (epochOf(now.zxid) === epochOf(end.zxid) && Math.abs(now.timeMs - end.timeMs) < LAG_MS_MAX)
+  );
 }

@@ -1,5 +1,6 @@
 import { Buffer } from "node:buffer";
 import { counterOf } from "../protocol/zxid.ts";
+import { CLOCK_TOLERANCE_MS } from "./believed-times.ts";
 import { readPart } from "./directory/file-chunks.ts";
 import { type LogName, logNames, pathIn, snapshotNames } from "./directory/file-names.ts";
 import { unlessMissing } from "./disk-errors.ts";
@@ -15,8 +16,13 @@ import type { ServerFiles } from "./set-aside/set-aside.ts";
 /**
  * The time of the first log that begins after the oldest snapshot with a log, or undefined if there is none yet. It goes
  * by the names of the files, so it does not notice damage. File times are not used, because copying changes them.
+ *
+ * @param nowMs if given, logs that are dated in the future are passed over
  */
-export async function historyStartMs(files: ServerFiles): Promise<number | undefined> {
+export async function historyStartMs(
+  files: ServerFiles,
+  nowMs = Number.POSITIVE_INFINITY,
+): Promise<number | undefined> {
   const { disk, directory } = files;
   const logs = logNames(await disk.list(directory.logDir));
   const [first] = logs;
@@ -24,16 +30,19 @@ export async function historyStartMs(files: ServerFiles): Promise<number | undef
   const oldest = snapshotNames(await disk.list(directory.snapDir)).findLast(
     ({ zxid }) => first.zxid <= zxid + 1 || counterOf(first.zxid) === 1,
   );
-  const next = oldest && logs.find(({ zxid }) => zxid > oldest.zxid);
-  return next && firstTimeMs(files, next);
+  for (const log of logs.filter(({ zxid }) => oldest !== undefined && zxid > oldest.zxid)) {
+    const timeMs = await firstTimeMs(files, log);
+    if (timeMs === undefined || timeMs <= nowMs + CLOCK_TOLERANCE_MS) return timeMs;
+  }
+  return undefined;
 }
 
 /** The time stamp of the first txn of a log file, or undefined if the file lacks it. */
 export async function firstTimeMs(
   { disk, directory }: ServerFiles,
   log: LogName,
+  path = pathIn(directory.logDir, log.name),
 ): Promise<number | undefined> {
-  const path = pathIn(directory.logDir, log.name);
   const header = await readPart(disk, path, LOG_HEADER_BYTES + RECORD_HEAD_BYTES, PAYLOAD_BYTES_MIN).catch(
     unlessMissing,
   );

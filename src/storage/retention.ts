@@ -1,5 +1,6 @@
 import { type Disk, DiskError } from "../base/ports.ts";
 import type { Zxid } from "../protocol/zxid.ts";
+import { believedTimes } from "./believed-times.ts";
 import { type LogName, logNames, pathIn, type SnapshotName, snapshotNames } from "./directory/file-names.ts";
 import { unlessMissing } from "./disk-errors.ts";
 import { firstTimeMs } from "./history-start.ts";
@@ -156,6 +157,9 @@ async function oldestForHistory(
   const { disk, directory, history: keep } = options;
   if (keep === undefined) return needed;
   const sizeOf = async (folder: string, name: string) => (await disk.size(pathIn(folder, name))) ?? 0;
+  const stamps: (number | undefined)[] = [];
+  for (const log of keep.ageMs === null ? [] : logs) stamps.push(await firstTimeMs(options, log));
+  const timesMs = believedTimes(stamps, keep.nowMs);
   let oldest = needed;
   let bytes = 0;
   let logsCounted = 0;
@@ -168,9 +172,8 @@ async function oldestForHistory(
     if (keep.bytes !== null && bytes > keep.bytes) break;
     if (snapshot.zxid > needed) continue;
     oldest = snapshot.zxid;
-    const next = logs.find(({ zxid }) => zxid > snapshot.zxid);
     // A snapshot is older than the first txn of the next log. File times are not used, because copying changes them.
-    const timeMs = keep.ageMs === null ? undefined : next && (await firstTimeMs(options, next));
+    const timeMs = timesMs[logs.findIndex(({ zxid }) => zxid > snapshot.zxid)];
     const isOld = timeMs !== undefined && timeMs <= keep.nowMs - keep.ageMs!;
     if (isOld && (await isIntact(options, snapshot))) break;
   }

@@ -7,6 +7,7 @@ import { type BackupResult, takeBackup } from "../../backup/take-backup.ts";
 import type { Disk } from "../../base/ports.ts";
 import { UNLIMITED_MEMORY } from "../../base/working-memory.ts";
 import { zxidText } from "../../protocol/zxid.ts";
+import { CLOCK_TOLERANCE_MS } from "../../storage/believed-times.ts";
 import { isSameDisk } from "../../storage/node-disk.ts";
 import { diskFor } from "../disk/optional-disks.ts";
 import { repeat, within } from "../timers.ts";
@@ -69,7 +70,11 @@ class BackupSchedule {
     this.#context = context;
     this.#location = location;
     context.metrics.registry.registerGauges({
-      backup_last_success_time: () => this.#lastSuccessMs / 1000,
+      // Alerts take the latest time of all members, so a former leader's time in the future would silence them.
+      backup_last_success_time: () =>
+        this.#lastSuccessMs > context.ports.clock.now().wallMs + CLOCK_TOLERANCE_MS
+          ? 0
+          : this.#lastSuccessMs / 1000,
       backup_failures: () => this.#failures,
       backup_recent_holes: () => (this.#isInCharge ? this.#recentHoles() : 0),
       backup_missed_intervals: () =>

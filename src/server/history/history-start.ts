@@ -22,7 +22,7 @@ export function watchHistoryStart({
     if (isReading) return;
     isReading = true;
     changes = storage.owner.changes;
-    startMs = await historyStartMs(files).catch(() => undefined);
+    startMs = await historyStartMs(files, ports.clock.now().wallMs).catch(() => undefined);
     isReading = false;
   };
   metrics.registry.registerGauges({

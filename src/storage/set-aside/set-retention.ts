@@ -1,5 +1,8 @@
 import { nextZxid } from "../../protocol/zxid.ts";
+import { CLOCK_TOLERANCE_MS } from "../believed-times.ts";
 import { logNames, snapshotNames } from "../directory/file-names.ts";
+import { isOutOfSpace } from "../disk-errors.ts";
+import { firstTimeMs } from "../history-start.ts";
 import { listSets, type ServerFiles, SetAside } from "./set-aside.ts";
 import type { SetFiles } from "./set-names.ts";
 
@@ -7,6 +10,7 @@ import type { SetFiles } from "./set-names.ts";
 export const SETS_PER_STATE_MAX = 5;
 /** A purge leaves younger sets alone, so that an operator has time to notice a loss that no member could see. */
 export const SET_AGE_MIN_MS = 7 * 24 * 3_600_000;
+const DATE_FILE = /^dated\.(\d+)$/;
 
 /** Whether a server may delete a set. Doubtful sets, and those of a repair or a recovery, are left to the operator. */
 export function isExpendable({ kind, state }: SetFiles): boolean {
@@ -74,8 +78,35 @@ export async function purgeSets(files: ServerFiles, nowMs: number): Promise<stri
   const removed: string[] = [];
   for (const set of await listSets(files)) {
     // A set without a marker may be in the making, and turn out to be doubtful.
-    if (isExpendable(set) && set.state !== undefined && nowMs - set.wallMs >= SET_AGE_MIN_MS)
+    if (!isExpendable(set) || set.state === undefined) continue;
+    if (nowMs - (await dateOf(files, set, nowMs)) >= SET_AGE_MIN_MS)
       removed.push(...(await new SetAside(files, set.name).remove(set.files)));
   }
   return removed;
+}
+
+/**
+ * The time from which a set's age counts. The time in its name is not believed if it lies in the future, or before the
+ * set's own txns. The first purge that finds this records the present in the name of an empty file of the set.
+ */
+async function dateOf(files: ServerFiles, set: SetFiles, nowMs: number): Promise<number> {
+  const aside = new SetAside(files, set.name);
+  const isPast = (timeMs: number): boolean => timeMs <= nowMs + CLOCK_TOLERANCE_MS;
+  let writtenMs = 0;
+  for (const log of logNames(set.files)) {
+    const timeMs = (await firstTimeMs(files, log, aside.pathOf(log.name))) ?? 0;
+    if (isPast(timeMs)) writtenMs = Math.max(writtenMs, timeMs);
+  }
+  const recorded = set.files.flatMap((file) => DATE_FILE.exec(file)?.[1] ?? []).map(Number);
+  const believed = [set.wallMs, ...recorded].filter(
+    (timeMs) => isPast(timeMs) && timeMs >= writtenMs - CLOCK_TOLERANCE_MS,
+  );
+  if (believed.length > 0) return Math.max(...believed);
+  try {
+    await (await files.disk.create(aside.pathOf(`dated.${Math.floor(nowMs)}`))).close();
+  } catch (error) {
+    // The rest of the purge may be what frees the space.
+    if (!isOutOfSpace(error)) throw error;
+  }
+  return nowMs;
 }

@@ -2,6 +2,9 @@ import { expect, test } from "vitest";
 import { snapshotNames } from "../../../src/storage/directory/file-names.ts";
 import { historyStartMs } from "../../../src/storage/history-start.ts";
 import { purge, purgeOldest } from "../../../src/storage/retention.ts";
+import { SetAside, UNKNOWN_DROP } from "../../../src/storage/set-aside/set-aside.ts";
+import { setName } from "../../../src/storage/set-aside/set-names.ts";
+import { purgeSets } from "../../../src/storage/set-aside/set-retention.ts";
 import { range } from "../../support/data/storage.ts";
 import { createBody, logged } from "../../support/data/tree.ts";
 import { HistoryFixture } from "../../support/history/history-fixture.ts";
@@ -47,6 +50,49 @@ test.each([
   await purge({ ...files, history: { bytes: null, ageMs: 20 - sinceMs, nowMs: 20 } });
   expect(await files.oldest()).toBe(oldest);
 });
+
+const DAY_MS = 86_400_000;
+const TODAY_MS = Date.parse("2030-01-31");
+const WRONG_CLOCKS = [
+  ["a year ahead", TODAY_MS + 365 * DAY_MS],
+  ["in 2000", Date.parse("2000-01-01")],
+] as const;
+
+test.each(WRONG_CLOCKS)("a log that began %s is kept and purged like its neighbours", async (_, wrongMs) => {
+  const fixture = new HistoryFixture();
+  const txnOf = (day: number) =>
+    logged(day, createBody(`/n${day}`), undefined, day === 7 ? wrongMs : TODAY_MS + day * DAY_MS);
+  for (const day of range(2, 13)) {
+    fixture.log([txnOf(day)]);
+    if (day % 2 === 0) fixture.snapshot(range(1, day).map(txnOf));
+  }
+  const { disk, directory } = fixture;
+  const oldestOn = async (day: number) => {
+    const history = { bytes: null, ageMs: 10 * DAY_MS, nowMs: TODAY_MS + day * DAY_MS };
+    await purge({ disk, directory, snapRetainCount: 3, history });
+    return snapshotNames(await disk.list("/d")).at(-1)!.zxid;
+  };
+  expect([await oldestOn(13), await oldestOn(15), await oldestOn(18)]).toEqual([2, 4, 6]);
+  const startMs = await historyStartMs(fixture, TODAY_MS + 18 * DAY_MS);
+  expect(startMs).toBeLessThanOrEqual(TODAY_MS + 8 * DAY_MS);
+  expect(await oldestOn(19)).toBe(8);
+});
+
+test.each(WRONG_CLOCKS)(
+  "files that were set aside %s stay for a week after the correction",
+  async (_, wrongMs) => {
+    const files = new HistoryFixture();
+    files.log([logged(2, createBody("/a"), undefined, TODAY_MS)]);
+    const set = new SetAside(files, setName("dropped", wrongMs));
+    await set.move(["log.2"]);
+    await set.mark(UNKNOWN_DROP);
+    // A purge under a clock that is behind must not shorten the week.
+    for (const nowMs of [Date.parse("1990-01-01"), TODAY_MS + DAY_MS, TODAY_MS + 8 * DAY_MS - 1])
+      expect(await purgeSets(files, nowMs)).toEqual([]);
+    await purgeSets(files, TODAY_MS + 8 * DAY_MS);
+    expect(await files.disk.list("/d")).toEqual([]);
+  },
+);
 
 test("a purge for space adds up what it has deleted, and stops once that is enough", async () => {
   const files = history();
