@@ -1,5 +1,13 @@
 import { Buffer } from "node:buffer";
-import { createCipheriv, createDecipheriv, createHash, hkdfSync, randomBytes, scrypt } from "node:crypto";
+import {
+  createCipheriv,
+  createDecipheriv,
+  createHash,
+  getFips,
+  hkdfSync,
+  randomBytes,
+  scrypt,
+} from "node:crypto";
 import type { Secret } from "../../base/secret.ts";
 import { BackupRejectedError, damaged, notABackup } from "../backup-rejected-error.ts";
 import { int32 } from "./byte-stream.ts";
@@ -14,6 +22,9 @@ const FORMAT_VERSION = 1;
 const OFFSET = { version: 8, cipher: 12, salt: 16, nonce: 32, keyCheck: 48, checksum: 64 };
 const CIPHER = { none: 0, aes256Gcm: 1 };
 const SCRYPT = { N: 2 ** 15, r: 8, p: 3, maxmem: 64 * 1024 * 1024 };
+const NO_SCRYPT =
+  "Encrypted backups need scrypt, which Node.js lacks in FIPS mode. Use a machine without FIPS mode, or back up " +
+  "without a password to a location that encrypts its files";
 
 /** The password of a backup location. It remembers its keys, because deriving one is slow on purpose. */
 export class BackupPassword {
@@ -45,9 +56,11 @@ export class BackupPassword {
 
   #derive(salt: Buffer): Promise<Buffer> {
     const password = this.#password.reveal().normalize("NFC");
-    return new Promise((resolve, reject) =>
+    return new Promise<Buffer>((resolve, reject) =>
       scrypt(password, salt, 32, SCRYPT, (error, key) => (error ? reject(error) : resolve(key))),
-    );
+    ).catch((error) => {
+      throw getFips() ? new BackupRejectedError("password", NO_SCRYPT) : error;
+    });
   }
 }
 

@@ -1,3 +1,4 @@
+import crypto from "node:crypto";
 import { expect, test } from "vitest";
 import { ChangingSource } from "../../../sim/backup/changing-source.ts";
 import { openArchive } from "../../../src/backup/open-archive.ts";
@@ -6,6 +7,7 @@ import { takeBackup } from "../../../src/backup/take-backup.ts";
 import { createPrng } from "../../../src/base/prng.ts";
 import { writeAtomically } from "../../../src/storage/directory/atomic-file.ts";
 import { newDisk } from "../../support/data/storage.ts";
+import { replace } from "../../support/replace.ts";
 
 const WARNING = [expect.stringContaining("Only the first line")];
 
@@ -37,4 +39,17 @@ test("such a file still opens and extends an existing location, with a warning",
 
 test("a password with notes below it is accepted with a warning", async () => {
   expect(await location().warningsWith("#s3cr3t\nowner: operations\n")).toEqual(WARNING);
+});
+
+test("in FIPS mode, reading and writing encrypted backups fail with the reason", async () => {
+  const [used, unused] = [location(), location()];
+  await used.warningsWith("s3cr3t");
+  replace(crypto, "getFips", () => 1);
+  replace(crypto, "scrypt", () => {
+    throw new Error("unsupported");
+  });
+  const reason = { kind: "password", message: expect.stringContaining("FIPS mode") };
+  await expect(restoreBackup(await used.open("s3cr3t"))).rejects.toMatchObject(reason);
+  await expect(unused.warningsWith("s3cr3t")).rejects.toMatchObject(reason);
+  expect(await (await unused.open("s3cr3t")).store.list()).toEqual([]);
 });
