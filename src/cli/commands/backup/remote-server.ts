@@ -1,5 +1,6 @@
 import {
   type AdminIdentity,
+  fetchCommand,
   type StreamedResponse,
   streamCommand,
 } from "../../../admin/http/admin-client.ts";
@@ -14,6 +15,7 @@ import type { VersionDirectories } from "../../../storage/directory/data-directo
 import { commandUrl } from "../../frame/admin-access.ts";
 
 const JSON_BYTES_MAX = 1024 * 1024;
+const CHECK_TIMEOUT_MS = 30_000;
 const NAME_THE_SERVER =
   "Name a client port with --server, an AdminServer with --admin, or a directory with --data-dir";
 const CHECK_TLS = "Check --ca, --cert and --key, and that the server's certificate names this host";
@@ -28,6 +30,10 @@ interface AdminResponse {
   readonly data_log_dir?: unknown;
   readonly members?: readonly MemberLocation[];
   readonly warnings?: readonly string[];
+}
+
+function isTlsFailure(code = ""): boolean {
+  return /CERT|SSL|TLS|SIGNATURE/.test(code);
 }
 
 /** A running server, reached through its AdminServer. All methods throw BackupRejectedError. */
@@ -81,11 +87,19 @@ export class RemoteServer implements Source {
     // The password must not travel over plain HTTP if the operator chose HTTPS.
     if (!url?.startsWith(this.#url.protocol)) throw this.#rejected(`is not the leader: ${advice}`);
     const leader = new RemoteServer(new URL(url), this.#identity);
-    const { oldest } = await leader.checkpoint().catch((error: Error) => {
-      if (!error.message.endsWith(NAME_THE_SERVER)) throw error;
+    // Behind a tunnel, the leader's address can lead to any server, which must not get the password.
+    const isExpected = await leader.#leads(leaderId, members).catch((error: Error) => {
+      const cause = error.cause as NodeJS.ErrnoException | undefined;
+      if (isTlsFailure(cause?.code))
+        throw leader.#rejected(`did not respond (${cause!.message.trim()}). ${CHECK_TLS}`);
       throw this.#rejected(`is not the leader, and ${leader.name} cannot be reached from here: ${advice}`);
     });
-    // Behind a tunnel, the leader's address can lead to another ensemble, whose data a restore would replace.
+    if (!isExpected)
+      throw this.#rejected(
+        `is not the leader, and from here ${leader.name} does not lead to its leader: ${advice}`,
+      );
+    const { oldest } = await leader.checkpoint();
+    // Another ensemble can have the same hosts, and a restore would replace its data.
     const here = await this.checkpoint().catch(() => undefined);
     if (here !== undefined && here.damage === undefined && here.oldest?.ctime !== oldest?.ctime)
       throw this.#rejected(
@@ -100,6 +114,30 @@ export class RemoteServer implements Source {
     const { error, warnings = [] } = await this.#json(response);
     if (response.statusCode !== 200 || error) throw this.#rejected(`did not confirm the restore: ${error}`);
     return { zxid: String(response.headers.restore_zxid), warnings };
+  }
+
+  /** Asks without credentials whether this server is the given leader of an ensemble with these members. */
+  async #leads(leaderId: number | undefined, members: readonly MemberLocation[]): Promise<boolean> {
+    const { authorization: _, saslAuthorization: __, ...identity } = this.#identity;
+    const ask = async (command: string): Promise<AdminResponse> => {
+      const { text } = await fetchCommand(commandUrl(this.#url, command), {
+        identity,
+        timeoutMs: CHECK_TIMEOUT_MS,
+      });
+      try {
+        return { ...JSON.parse(text) };
+      } catch {
+        return {};
+      }
+    };
+    const role = await ask("leader");
+    if (role.is_leader !== true || role.leader_id !== leaderId) return false;
+    const { members: own } = await ask("members");
+    if (!Array.isArray(own) || own.length !== members.length) return false;
+    // A member may list itself under a wildcard address.
+    const isListed = ({ server_id: id, host, is_self: isSelf }: MemberLocation): boolean =>
+      own.some((each) => each?.server_id === id && (isSelf || each.is_self || each.host === host));
+    return members.every(isListed);
   }
 
   async #read(query: string): Promise<{ checkpoint: Checkpoint; response: StreamedResponse }> {
@@ -129,7 +167,7 @@ export class RemoteServer implements Source {
       return await streamCommand(commandUrl(this.#url, command), this.#identity, body);
     } catch (error) {
       const { message, code } = error as NodeJS.ErrnoException;
-      const advice = /CERT|SSL|TLS|SIGNATURE/.test(code ?? "") ? CHECK_TLS : NAME_THE_SERVER;
+      const advice = isTlsFailure(code) ? CHECK_TLS : NAME_THE_SERVER;
       throw this.#rejected(`did not respond (${message.trim() || code}). ${body ? OUTCOME_UNKNOWN : advice}`);
     }
   }

@@ -160,6 +160,8 @@ describe("the source of a backup", () => {
 
   test("leads to its leader with the same identity, but never to another protocol", async () => {
     const leader = await adminServer({
+      leader: [200, { is_leader: true, leader_id: 2 }],
+      members: [200, { members: [{ server_id: 2 }] }],
       backup: [200, {}, { "backup-checkpoint": "{}" }],
       restore: [200, { warnings: ["mind"] }, { restore_zxid: "0x5" }],
     });
@@ -172,7 +174,12 @@ describe("the source of a backup", () => {
       zxid: "0x5",
       warnings: ["mind"],
     });
-    expect(leader.requests).toEqual(["/backup?part=checkpoint ip", "/restore ip snapshot"]);
+    expect(leader.requests).toEqual([
+      "/leader undefined",
+      "/members undefined",
+      "/backup?part=checkpoint ip",
+      "/restore ip snapshot",
+    ]);
     await expect((await followerOf(leader.url.replace("http", "https"))).leader()).rejects.toMatchObject(
       rejection("of server 2 to --admin"),
     );

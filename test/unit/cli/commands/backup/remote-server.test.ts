@@ -15,8 +15,9 @@ interface Answer {
 }
 
 /** An AdminServer with fixed answers. It drops the connection for any other command. */
-async function serverWith(answers: Record<string, Answer>, authorization = "") {
+async function serverWith(answers: Record<string, Answer>, authorization = "", logins: unknown[] = []) {
   const server = createServer((request, response) => {
+    logins.push(request.headers.authorization);
     const answer = answers[/\/commands\/(\w+)/.exec(request.url!)![1]!];
     request.resume().on("end", () => {
       if (answer === undefined) return void response.destroy();
@@ -35,6 +36,11 @@ async function serverWith(answers: Record<string, Answer>, authorization = "") {
     authorization,
   });
 }
+
+const leading = (...members: object[]) => ({
+  leader: { json: { is_leader: true, leader_id: 0 } },
+  members: { json: { members } },
+});
 
 const snapshot = () => Readable.from([Buffer.of(1)]);
 
@@ -73,7 +79,7 @@ test.each<[Record<string, Answer>, object | undefined]>([
 });
 
 test("a follower leads to its leader, but never with another protocol", async () => {
-  const { name } = await serverWith({ backup: {} });
+  const { name } = await serverWith({ ...leading({ server_id: 0 }, { server_id: 1 }), backup: {} });
   const silent = await serverWith({});
   const leaderAt = async (admin_url?: string) =>
     (
@@ -88,7 +94,10 @@ test("a follower leads to its leader, but never with another protocol", async ()
 });
 
 test("a follower does not lead to a server with other data, unless its own are damaged", async () => {
-  const { name } = await serverWith({ backup: { checkpoint: { oldest: { czxid: 2, ctime: 1000 } } } });
+  const { name } = await serverWith({
+    ...leading({ server_id: 0 }),
+    backup: { checkpoint: { oldest: { czxid: 2, ctime: 1000 } } },
+  });
   const leaderFor = async (checkpoint: object) =>
     (
       await serverWith({
@@ -101,6 +110,27 @@ test("a follower does not lead to a server with other data, unless its own are d
   expect((await leaderFor({ oldest: null, damage: "A gap." })).name).toBe(name);
   for (const oldest of [{ czxid: 2, ctime: 2000 }, null])
     await expect(leaderFor({ oldest })).rejects.toThrow("leads to a server with other data");
+});
+
+test.each<[string, Record<string, Answer>]>([
+  ["another program", { leader: { status: 404 } }],
+  ["a follower", { leader: { json: { is_leader: false, leader_id: 0 } } }],
+  ["a leader with another id", { leader: { json: { is_leader: true, leader_id: 1 } } }],
+  ["the leader of fewer members", leading({ server_id: 0, host: "a" })],
+  ["the leader of other hosts", leading({ server_id: 0, host: "a" }, { server_id: 1, host: "other" })],
+])("%s at the leader's address gets no password", async (_, answers) => {
+  const logins: unknown[] = [];
+  const { name } = await serverWith({ ...answers, backup: {} }, "", logins);
+  const members = [
+    { server_id: 0, host: "a", admin_url: `${name}/commands` },
+    { server_id: 1, host: "b" },
+  ];
+  const follower = await serverWith(
+    { leader: { json: { is_leader: false, leader_id: 0 } }, members: { json: { members } } },
+    "Basic eDp5",
+  );
+  await expect(follower.leader()).rejects.toThrow("does not lead to its leader");
+  expect(new Set(logins)).toEqual(new Set([undefined]));
 });
 
 const BACKUP_ANSWERS: Record<string, Answer> = {
