@@ -1,10 +1,8 @@
 import type { Database } from "../core/tree/database.ts";
 import { NO_CHANGE_SINK } from "../core/tree/tree-types.ts";
 import type { PointInTime } from "../history/point-in-time.ts";
-import { JuteError } from "../protocol/jute-reader.ts";
 import { decodeTxn } from "../protocol/txn.ts";
 import { counterOf, type Zxid, zxidText } from "../protocol/zxid.ts";
-import { NewerSnapshotError } from "../storage/snapshot/snapshot-decoder.ts";
 import {
   type BackupArchive,
   type Catalog,
@@ -17,15 +15,18 @@ import {
 import { BackupRejectedError, damaged } from "./backup-rejected-error.ts";
 import { type Branch, branchesOf, chooseBranch, describeBranch, mayBeSame } from "./branches.ts";
 import { checkpointOf, mismatchOf, type Position, positionText } from "./checkpoint.ts";
-import { seriesOf } from "./format/part-name.ts";
+import { decodingError } from "./decoding-error.ts";
 import { decodeTxns, type Txns } from "./format/txn-stream.ts";
 import { holesIn, holeText } from "./holes.ts";
+import { partAt } from "./part-at.ts";
 import { lastDivergenceOf, simultaneousParts } from "./protected-series.ts";
+import { resolveTime } from "./resolve-time.ts";
 import { decodeSnapshot, FIELD_BYTES_MAX } from "./snapshot-stream.ts";
 
 /** The data at one point in time, in memory. */
 export interface RestoredData {
   readonly database: Database;
+  /** For a chosen point in time, the last restored txn, or the full backup if none follows it. Otherwise the backup. */
   readonly position: Position;
   /** The highest zxid of any backup in the location. */
   readonly zxidMax: Zxid;
@@ -33,6 +34,8 @@ export interface RestoredData {
   readonly damage: string | undefined;
   /** Set if the location also has data that has diverged from this: what was chosen. */
   readonly choice?: string | undefined;
+  /** Set if the server's clock has passed the chosen time more than once: which zxid was taken. */
+  readonly clockNote?: string | undefined;
 }
 
 interface RestoreOptions {
@@ -52,24 +55,26 @@ export async function restoreBackup(
   const branches = branchesOf(all);
   const chosen = branches.length > 0 ? chooseBranch(branches, branch, at === undefined, location) : undefined;
   const catalog = chosen?.catalog ?? all;
-  const last = at === undefined ? catalog.at(-1)! : partAt(at, catalog, location);
+  const { part: last, zxid, note } = await targetOf(archive, catalog, at);
   const zxidMax = all.filter(isReadable).reduce((max, { to }) => Math.max(max, to.zxid), 0) as Zxid;
   const chain = archive.chainTo(last, catalog);
   const choice = alternativesTo(chain.at(-1)!, chosen!, branches).join(" ") || undefined;
   const { damage } = chain[0]!.to;
   if (damage !== undefined && !allowsPartial) throw partial(archive.store.where(last.name), damage, catalog);
-  let state = await restoreChain(archive, chain, at);
-  if (at !== undefined && "zxid" in at) requireTxn(at.zxid, state.position);
-  if (at === undefined || "zxid" in at) return { ...state, zxidMax, damage, choice };
-  // A txn is stamped before it is committed, so the next part can begin with txns from before its own start.
-  let end = chain.at(-1)!.to;
-  for (const part of catalog.slice(catalog.indexOf(last) + 1).filter(isReadable)) {
-    if (state.position.zxid !== end.zxid) break;
-    if (part.parent === null || part.from.zxid !== end.zxid || part.from.timeMs !== end.timeMs) continue;
-    state = await restorePart(archive, part, state, at);
-    end = part.to;
-  }
-  return { ...state, zxidMax, damage, choice };
+  const { database, position } = await restoreChain(archive, chain, zxid);
+  if (at !== undefined && "zxid" in at) requireTxn(at.zxid, position);
+  return { database, position, zxidMax, damage, choice, clockNote: note };
+}
+
+/** The last part to restore, and the zxid within it at which to stop. */
+async function targetOf(
+  archive: BackupArchive,
+  catalog: Catalog,
+  at: PointInTime | undefined,
+): Promise<{ readonly part: Part | DamagedPart; readonly zxid?: Zxid; readonly note?: string | undefined }> {
+  if (at === undefined) return { part: catalog.at(-1)! };
+  if ("timeMs" in at) return resolveTime(archive, catalog, at.timeMs);
+  return { part: partAt(at, catalog, archive.store.location), zxid: at.zxid };
 }
 
 /** Names the other data in the location that the operator may have meant instead of `last`. */
@@ -95,10 +100,6 @@ function alternativesTo(last: Part, branch: Branch, branches: readonly Branch[])
   ].filter((note) => note !== false);
 }
 
-function holds({ from, to }: Part, at: PointInTime): boolean {
-  return compare(from, at) <= 0 && compare(to, at) >= 0;
-}
-
 function partial(where: string, damage: string, catalog: Catalog): BackupRejectedError {
   const complete = catalog.filter(isReadable).findLast((part) => !isPartial(part));
   const other = complete ? `, or --at ${zxidText(complete.to.zxid)} for the newest complete backup` : "";
@@ -121,15 +122,10 @@ function requireTxn(wanted: Zxid, reached: Position): void {
   );
 }
 
-/** Restores a full backup and the incremental ones after it. `at` must lie within the last. @throws BackupRejectedError */
-async function restoreChain(
-  archive: BackupArchive,
-  chain: readonly Part[],
-  at?: PointInTime,
-): Promise<State> {
+/** Restores a full backup and the incremental ones after it. `through` must lie within the last. @throws BackupRejectedError */
+async function restoreChain(archive: BackupArchive, chain: readonly Part[], through?: Zxid): Promise<State> {
   let state: State | undefined;
-  for (const part of chain)
-    state = await restorePart(archive, part, state, part === chain.at(-1) ? at : undefined);
+  for (const part of chain) state = await restorePart(archive, part, state, through);
   return state!;
 }
 
@@ -157,85 +153,38 @@ async function restorePart(
   archive: BackupArchive,
   part: Part,
   before: State | undefined,
-  at?: PointInTime,
+  through?: Zxid,
 ): Promise<State> {
   const where = archive.store.where(part.name);
   const content = archive.read(part, `Restoring ${zxidText(part.to.zxid)} in memory`);
   try {
     const database = before?.database ?? (await decodeSnapshot(content, part.to.zxid));
-    const early = before && (await applyUntil(at, before, decodeTxns(content, where)));
-    const mismatch = early === undefined ? mismatchOf(checkpointOf(database, 0), part.to) : undefined;
+    const applied = before && (await applyUntil(through, before, decodeTxns(content, where)));
+    const mismatch =
+      applied?.isComplete === false ? undefined : mismatchOf(checkpointOf(database, 0), part.to);
     if (mismatch !== undefined) throw damaged("broken", where, `restoring it gives ${mismatch}`);
-    const timeMs = at !== undefined && "timeMs" in at ? at.timeMs : (early ?? part.to).timeMs;
+    const { timeMs } = applied !== undefined && through !== undefined ? applied.last : part.to;
     return { database, position: { zxid: database.lastProcessedZxid, timeMs } };
   } catch (error) {
     throw decodingError(error, where);
   }
 }
 
-/** Converts an error in the content of a part into its rejection. Other errors stay as they are. */
-export function decodingError(error: unknown, where: string): unknown {
-  if (error instanceof NewerSnapshotError)
-    return new BackupRejectedError("newer-format", `${where} needs a newer release: ${error.message}`);
-  return error instanceof JuteError ? damaged("broken", where, error.message) : error;
-}
-
-/** Applies the txns up to `at`, and reads the others to verify them. Returns where it stopped, if it left any out. */
+/** Applies the txns up to `through`, and reads the others to verify them. Returns the last one that it has applied. */
 async function applyUntil(
-  at: PointInTime | undefined,
-  state: State,
+  through: Zxid | undefined,
+  { database, position }: State,
   txns: Txns,
-): Promise<Position | undefined> {
-  let { position } = state;
-  let isPast = false;
+): Promise<{ last: Position; isComplete: boolean }> {
+  let last = position;
+  let isComplete = true;
   for await (const bytes of txns) {
-    if (isPast) continue;
+    if (!isComplete) continue;
     const txn = decodeTxn(bytes, FIELD_BYTES_MAX);
-    const next = { zxid: txn.header.zxid, timeMs: txn.header.time };
-    isPast = at !== undefined && compare(next, at) > 0;
-    if (isPast) continue;
-    state.database.applyTxn(txn, NO_CHANGE_SINK);
-    position = next;
+    isComplete = through === undefined || txn.header.zxid <= through;
+    if (!isComplete) continue;
+    database.applyTxn(txn, NO_CHANGE_SINK);
+    last = { zxid: txn.header.zxid, timeMs: txn.header.time };
   }
-  return isPast ? position : undefined;
-}
-
-function compare({ zxid, timeMs }: Position, at: PointInTime): number {
-  return "zxid" in at ? zxid - at.zxid : timeMs - at.timeMs;
-}
-
-function partAt(at: PointInTime, catalog: Catalog, location: string): Part {
-  const parts = catalog.filter(isReadable);
-  const holding = parts.filter((part) => holds(part, at) && !isPartial(part));
-  // A point in time between two parts needs only the earlier one. That matters when the later one is damaged.
-  const found =
-    holding.findLast(({ parent }) => !holding.some(({ name }) => name === parent)) ??
-    parts.findLast((part) => holds(part, at));
-  if (found !== undefined) return found;
-  // Only an unreadable part after the last one that ends too early can contain the requested point in time.
-  const before = catalog.findLastIndex(
-    (entry) => isReadable(entry) && !isPartial(entry) && compare(entry.to, at) < 0,
-  );
-  const unreadable = catalog.slice(before + 1).find((entry): entry is DamagedPart => !isReadable(entry));
-  if (unreadable !== undefined) throw unreadable.problem;
-  const wanted = "zxid" in at ? zxidText(at.zxid) : new Date(at.timeMs).toISOString();
-  const problem = `No backup in ${location} holds ${wanted}. These points in time can be restored:`;
-  const advice = parts.every(({ to }) => compare(to, at) < 0)
-    ? '\nIf the data has changed since the last backup, run "menagerie backup" first. Otherwise leave out --at.'
-    : "";
-  throw new BackupRejectedError("out-of-range", [problem, ...rangesOf(parts)].join("\n  ") + advice);
-}
-
-/** Describes what each series can restore. A series ends before its first missing part. */
-function rangesOf(parts: readonly Part[]): Iterable<string> {
-  const starts = new Map<string, Position>();
-  const ranges = new Map<string, string>();
-  for (const { name, parent, from, to } of parts) {
-    const start = parent === null ? from : starts.get(parent);
-    if (start === undefined) continue;
-    starts.set(name, start);
-    const mark = to.damage === undefined ? "" : ", partial";
-    ranges.set(seriesOf(name), `${positionText(start)} to ${positionText(to)}${mark}`);
-  }
-  return ranges.values();
+  return { last, isComplete };
 }

@@ -127,7 +127,8 @@ test.each([
 });
 
 test.each([
-  [5, 1],
+  [1, 1],
+  [5, 4],
   [15, 4],
 ])(
   "if the clock has jumped, a restore to time %i takes the first %i txns without holes",

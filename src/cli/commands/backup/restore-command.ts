@@ -1,16 +1,17 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { listed } from "../../../actions/action-error.ts";
 import { BackupRejectedError } from "../../../backup/backup-rejected-error.ts";
-import { areUnrelated, checkpointOf, positionText } from "../../../backup/checkpoint.ts";
+import { areUnrelated, type Creation, checkpointOf, positionText } from "../../../backup/checkpoint.ts";
 import { mayBeSuccessor, zxidAboveClients } from "../../../backup/end-sessions.ts";
 import { counted } from "../../../backup/progress.ts";
 import { type RestoredData, restoreBackup } from "../../../backup/restore-backup.ts";
-import { decodeSnapshot, encodeSnapshot } from "../../../backup/snapshot-stream.ts";
+import { decodeSnapshot, encodeSnapshot, FIELD_BYTES_MAX } from "../../../backup/snapshot-stream.ts";
 import { compareTrees } from "../../../backup/tree-difference.ts";
 import { requireNoData, writeDataDirectory } from "../../../backup/write-data-directory.ts";
 import type { Database } from "../../../core/tree/database.ts";
-import { type PointInTime, parsePointInTime } from "../../../history/point-in-time.ts";
-import { zxidText } from "../../../protocol/zxid.ts";
+import { choosePointInTime, type PointInTime } from "../../../history/point-in-time.ts";
+import { decodeTxn } from "../../../protocol/txn.ts";
+import { type Zxid, zxidText } from "../../../protocol/zxid.ts";
 import type { ServerDirectories } from "../../../storage/directory/data-directory.ts";
 import { answersYes } from "../../frame/confirmation.ts";
 import { type BackupContext, EXIT_PARTIAL } from "./backup-context.ts";
@@ -36,8 +37,10 @@ const OLD_FILES =
 
 /** `menagerie restore`. */
 export async function restore(context: BackupContext): Promise<number> {
-  const { at, dataDir, dataLogDir } = context.flags;
-  const point = at === undefined ? undefined : parsePointInTime(at, context.clock.now().wallMs);
+  const { at, dataDir, dataLogDir, dryRun } = context.flags;
+  const use = { nowMs: context.clock.now().wallMs, changesData: !dryRun };
+  const { point, note } = at === undefined ? {} : choosePointInTime("--at", at, use);
+  if (note !== undefined) context.warn(`Note: ${note}.`);
   return dataDir === undefined
     ? intoEnsemble(context, point)
     : intoDirectory(context, point, { dataDir, dataLogDir });
@@ -77,13 +80,14 @@ async function intoEnsemble(context: BackupContext, at: PointInTime | undefined)
   const { checkpoint, chunks } = await leader.snapshot();
   const download = counted(chunks, "Reading the current data", checkpoint.snapshotBytes, progress);
   const current = await decodeSnapshot(download, checkpoint.zxid);
-  const isNewEnsemble = mayBeSuccessor(checkpoint, checkpointOf(database, 0), data);
+  const backup = checkpointOf(database, 0);
+  const isNewEnsemble = mayBeSuccessor(checkpoint, backup, data);
   if (!flags.keepSessions) database.endSessions();
   print(`Compared with ${leader.name} at ${zxidText(checkpoint.zxid)}:`);
   previewRules(current, database, context);
   await requireAcceptedSize(database, leader);
   await printChanges(current, database, context);
-  if (areUnrelated(current, database)) print(UNRELATED);
+  if (areUnrelated(current, database) && !(await hasLogged(leader, backup.oldest))) print(UNRELATED);
   print(OLD_FILES);
   print(COUNTERS_REPEAT);
   if (flags.dryRun) return unchanged(context, exitCodeOf(data));
@@ -100,6 +104,21 @@ async function intoEnsemble(context: BackupContext, at: PointInTime | undefined)
   for (const warning of warnings) warn(warning);
   print(`Restored. ${leader.name} serves this data from zxid ${zxid} on.`, { restored: true, zxid });
   return exitCodeOf(data);
+}
+
+/** Whether the server's log has the txn that created a znode of the backup, which proves that the backup is its own. */
+async function hasLogged(server: RemoteServer, creation: Creation | null): Promise<boolean> {
+  if (creation === null) return false;
+  const { czxid, ctime } = creation;
+  try {
+    for await (const bytes of server.txns((czxid - 1) as Zxid, czxid as Zxid)) {
+      const { zxid, time } = decodeTxn(bytes, FIELD_BYTES_MAX).header;
+      return zxid === czxid && time === ctime;
+    }
+  } catch (error) {
+    if (!(error instanceof BackupRejectedError)) throw error;
+  }
+  return false;
 }
 
 async function requireAcceptedSize(database: Database, leader: RemoteServer): Promise<void> {
@@ -127,6 +146,7 @@ async function load(context: BackupContext, at: PointInTime | undefined): Promis
     ...(damage !== undefined && { partial: true, damage }),
   };
   print(`The backup holds ${znodes} znodes at ${positionText(position)}.`, json);
+  if (data.clockNote !== undefined) warn(`Note: ${data.clockNote}.`);
   if (data.choice !== undefined) warn(data.choice);
   if (damage !== undefined) warn(`This backup is PARTIAL, because its source was damaged: ${damage}`);
   return data;

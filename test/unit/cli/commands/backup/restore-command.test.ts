@@ -1,10 +1,11 @@
-import { afterEach, expect, test, vi } from "vitest";
+import { afterEach, expect, onTestFinished, test, vi } from "vitest";
+import { BackupRejectedError } from "../../../../../src/backup/backup-rejected-error.ts";
 import { checkpointOf } from "../../../../../src/backup/checkpoint.ts";
 import { decodeSnapshot, encodeSnapshot } from "../../../../../src/backup/snapshot-stream.ts";
 import { RemoteServer } from "../../../../../src/cli/commands/backup/remote-server.ts";
 import { Database } from "../../../../../src/core/tree/database.ts";
 import { NO_CHANGE_SINK } from "../../../../../src/core/tree/tree-types.ts";
-import type { TxnBody } from "../../../../../src/protocol/txn.ts";
+import { encodeTxn, type TxnBody } from "../../../../../src/protocol/txn.ts";
 import { makeZxid } from "../../../../../src/protocol/zxid.ts";
 import { commandsOf } from "../../../../support/clients/backup-commands.ts";
 import { newDisk, range } from "../../../../support/data/storage.ts";
@@ -35,6 +36,12 @@ function serve(epoch: number, bodies: TxnBody[], damage?: string): number[] {
     checkpoint,
     chunks: encodeSnapshot(database),
   }));
+  vi.spyOn(server, "txns").mockImplementation(async function* (after, through) {
+    for (const [at, body] of bodies.entries()) {
+      const zxid = makeZxid(epoch, at + 1);
+      if (zxid > after && zxid <= through) yield encodeTxn(logged(zxid, body));
+    }
+  });
   vi.spyOn(server, "restore").mockImplementation(async (chunks) => {
     await decodeSnapshot(chunks, checkpoint.zxid);
     uploads.push(sources.mock.results.at(-1)!.value.zxid);
@@ -108,10 +115,23 @@ test.each([
   expect((await run("restore", { dryRun: true })).includes("another ensemble")).toBe(warns);
 });
 
-test("a preview does not take recreated top-level znodes for proof of another ensemble", async () => {
+test("a preview suspects no other ensemble if the log has created the backup's deleted znodes", async () => {
   const { run } = await backupOf([A]);
   serve(1, [A, deleteBody("/a"), A]);
+  expect(await run("restore", { dryRun: true })).not.toContain("another ensemble");
+  vi.spyOn(RemoteServer.prototype, "txns").mockImplementation(() => {
+    throw new BackupRejectedError("log-gone", "purged");
+  });
   expect(await run("restore", { dryRun: true })).toContain("have been deleted since, or");
+});
+
+test("a time is printed as an instant, and one that occurs twice needs an offset unless nothing changes", async () => {
+  const { run } = await backupOf([A]);
+  vi.stubEnv("TZ", "America/New_York");
+  onTestFinished(() => void vi.unstubAllEnvs());
+  const at = "2026-11-01 01:30";
+  expect(await run("restore", { at, yes: true })).toMatch(/^exit 1\n--at .* occurs twice/);
+  expect(await run("restore", { at, dryRun: true })).toContain("means 2026-11-01T01:30:00.000-04:00");
 });
 
 test("old logs in --data-log-dir stop even a dry run", async () => {
