@@ -38,6 +38,9 @@ export function connectMemberClients(
     traffic: (link) => links.traffic(link),
     doubtfulSets: () => storage.setAside.doubtful.length,
   });
+  context.metrics.registry.registerGaugeSets({
+    unverified_voter: () => quorum.unverifiedVoters.map((sid) => [String(sid), 1]),
+  });
   return createClientServices({
     ...context,
     machine: () => machine.server ?? idle,

@@ -14,6 +14,7 @@ import { formatMembership } from "../../core/quorum/membership-text.ts";
 import { Leader } from "../../core/zab/leader/leader.ts";
 import { Learner } from "../../core/zab/learner/learner.ts";
 import type { SafetyStatus } from "../../core/zab/lineage/safety-status.ts";
+import { unverifiedVoters } from "../../core/zab/lineage/unverified-voters.ts";
 import type { Peer } from "../../core/zab/peer.ts";
 import type { LinkId } from "../../core/zab/peer-io.ts";
 import type { ServedLearner } from "../../core/zab/serving-learners/served-learner.ts";
@@ -23,7 +24,16 @@ import { syncedLearners } from "./member-gauges.ts";
 export interface MemberViewDeps {
   readonly peer: Pick<
     Peer,
-    "sid" | "state" | "role" | "leaderSid" | "server" | "database" | "view" | "peerStats" | "safety"
+    | "sid"
+    | "state"
+    | "role"
+    | "leaderSid"
+    | "server"
+    | "database"
+    | "view"
+    | "peerStats"
+    | "safety"
+    | "lineage"
   >;
   readonly config: Pick<Config["ensemble"], "initLimitTicks" | "syncLimitTicks" | "membership">;
   /** The client address to show if this server's `server.N` line has none. */
@@ -153,6 +163,13 @@ export class MemberView implements QuorumStatus {
 
   get safety(): SafetyStatus | undefined {
     return this.#deps.peer.safety;
+  }
+
+  get unverifiedVoters(): readonly number[] {
+    const { lineage: tracker, sid } = this.#deps.peer;
+    if (!this.isLeader || tracker === undefined) return [];
+    const others = this.votingView.map(({ serverId }) => serverId).filter((id) => id !== sid);
+    return unverifiedVoters(tracker.lineage, tracker.seen, others);
   }
 
   resetProposalSizes(): void {

@@ -1,5 +1,12 @@
 import { NOT_SERVING } from "../../../admin/not-serving.ts";
-import { fieldsInSrvr, NEXT_STEPS, safetyIn, safetyText } from "../../../admin/safety-report.ts";
+import {
+  fieldsInSrvr,
+  NEXT_STEPS,
+  safetyIn,
+  safetyText,
+  UNVERIFIED_VOTER,
+  unverifiedVoterTexts,
+} from "../../../admin/safety-report.ts";
 import { ConfigError } from "../../../config/config-error.ts";
 import { condition } from "../../../monitor/health/conditions.ts";
 import { printable } from "../../../tools/printable.ts";
@@ -40,6 +47,7 @@ export const status: ServerVerb = async ({ environment, output }) => {
   else if (mode === undefined) output.out(`${await explain(response, found, environment, output)}\n`);
   if ("set_aside_doubtful" in fields)
     output.out(`It has set aside txns that may have been acknowledged. ${NEXT_STEPS.doubtful}\n`);
+  for (const text of unverifiedVoterTexts(fields)) output.out(`${text} ${UNVERIFIED_VOTER.fix}\n`);
   return mode === undefined ? 1 : 0;
 };
 

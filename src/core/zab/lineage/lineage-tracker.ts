@@ -3,6 +3,7 @@ import type { Database } from "../../tree/database.ts";
 import { areRelated } from "./compare-histories.ts";
 import {
   type ChangeBounds,
+  type EpochName,
   type EpochStart,
   type History,
   JOINED_MAX,
@@ -35,6 +36,8 @@ export class LineageTracker {
   authorship: Authorship;
   /** The history in each member's last vote, for a leader that offers no sample. A resent vote can be arbitrarily old. */
   readonly announced = new Map<number, History>();
+  /** The last epoch in which each server was this member's leader or learner. It is not stored. */
+  readonly seen = new Map<number, EpochName>();
   /** Set from the rejection of a history until this member enters another epoch. */
   rejection: HistoryRejection | undefined;
   /** Set while the ensemble is halted. */
@@ -154,8 +157,15 @@ export class LineageTracker {
     return newest.isUnverified !== epochs.at(-1)?.isUnverified || lineage.joined.join() !== joined.join();
   }
 
+  /** Notes that a server has this history in the present epoch. */
+  noteSeen(sid: number): void {
+    const start = this.lineage.epochs.at(-1);
+    if (start !== undefined) this.seen.set(sid, start);
+  }
+
   /** Notes on the leader that these servers have its history. Returns whether there is something to store. */
   addJoined(sids: readonly number[]): boolean {
+    for (const sid of sids) this.noteSeen(sid);
     const joined = [...new Set([...this.lineage.joined, ...sids])].slice(-JOINED_MAX);
     return this.update({ ...this.lineage, joined });
   }
