@@ -2,6 +2,7 @@ import { basename, resolve } from "node:path";
 import { decodeText, firstLine } from "../base/decode-text.ts";
 import type { Disk, DiskError, Rng } from "../base/ports.ts";
 import { Secret } from "../base/secret.ts";
+import { shownPasswordPath } from "../base/shown-path.ts";
 import type { WorkingMemory } from "../base/working-memory.ts";
 import { BackupArchive } from "./backup-archive.ts";
 import { BackupRejectedError } from "./backup-rejected-error.ts";
@@ -44,7 +45,7 @@ async function readPassword(disk: Disk, path: string): Promise<BackupPassword> {
   const bytes = await disk.readFile(path).catch(({ code }: DiskError) => {
     throw new BackupRejectedError(
       "password",
-      `The password file "${path}" cannot be read (${code}): check its path`,
+      `The password file "${shownPasswordPath(path)}" cannot be read (${code}): check its path`,
     );
   });
   const password = firstLine(bytes);
