@@ -4,6 +4,9 @@ import { type Zxid, zxidText } from "../protocol/zxid.ts";
 /** Listing more top-level znodes than this would delay the clients of a server. */
 const TOP_ZNODES_MAX = 10_000;
 
+/** The most elections that a lost ensemble is assumed to have held after its last backup. */
+export const UNSEEN_EPOCHS = 1000;
+
 /** A zxid, and a time at which it was the last one. */
 export interface Position {
   readonly zxid: Zxid;

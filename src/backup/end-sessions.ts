@@ -1,11 +1,8 @@
 // A backup holds the sessions of its time. Their clients may still run, and would never delete the restored znodes of
 // locks that they have released since. Without its session, a client sees an ordinary expiry and rebuilds its state.
 import { counterOf, EPOCH_MAX, epochOf, makeZxid, type Zxid } from "../protocol/zxid.ts";
-import type { Checkpoint } from "./checkpoint.ts";
+import { type Checkpoint, UNSEEN_EPOCHS } from "./checkpoint.ts";
 import type { RestoredData } from "./restore-backup.ts";
-
-/** The most elections that a lost ensemble is assumed to have held after its last backup. */
-export const UNSEEN_EPOCHS = 1000;
 
 /**
  * The zxid for restored data that running clients return to. A server closes the connection of a client that has seen a

@@ -1,7 +1,6 @@
 import { counterOf, epochOf } from "../protocol/zxid.ts";
 import { type Catalog, isPartial, isReadable, type Part } from "./backup-archive.ts";
-import { type Checkpoint, positionText } from "./checkpoint.ts";
-import { UNSEEN_EPOCHS } from "./end-sessions.ts";
+import { type Checkpoint, positionText, UNSEEN_EPOCHS } from "./checkpoint.ts";
 import { seriesNumberOf } from "./format/part-name.ts";
 
 /** A period between two series of one branch whose txns no backup has. Both of its ends can be restored. */
