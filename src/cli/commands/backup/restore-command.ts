@@ -10,6 +10,7 @@ import { compareTrees } from "../../../backup/tree-difference.ts";
 import { requireNoData, writeDataDirectory } from "../../../backup/write-data-directory.ts";
 import type { Database } from "../../../core/tree/database.ts";
 import { choosePointInTime, type PointInTime } from "../../../history/point-in-time.ts";
+import { clockDifferenceText, offsetOf } from "../../../monitor/clock-offset.ts";
 import { decodeTxn } from "../../../protocol/txn.ts";
 import { type Zxid, zxidText } from "../../../protocol/zxid.ts";
 import type { ServerDirectories } from "../../../storage/directory/data-directory.ts";
@@ -39,10 +40,10 @@ const OLD_FILES =
 export async function restore(context: BackupContext): Promise<number> {
   const { at, dataDir, dataLogDir, dryRun } = context.flags;
   const use = { nowMs: context.clock.now().wallMs, changesData: !dryRun };
-  const { point, note } = at === undefined ? {} : choosePointInTime("--at", at, use);
+  const { point, note, isRelative = false } = at === undefined ? {} : choosePointInTime("--at", at, use);
   if (note !== undefined) context.warn(`Note: ${note}.`);
   return dataDir === undefined
-    ? intoEnsemble(context, point)
+    ? intoEnsemble(context, point, isRelative)
     : intoDirectory(context, point, { dataDir, dataLogDir });
 }
 
@@ -69,11 +70,16 @@ async function intoDirectory(
   return exitCodeOf(data);
 }
 
-async function intoEnsemble(context: BackupContext, at: PointInTime | undefined): Promise<number> {
+async function intoEnsemble(
+  context: BackupContext,
+  at: PointInTime | undefined,
+  isRelative: boolean,
+): Promise<number> {
   const { archive, flags, print, warn } = context;
   const { progress } = archive;
   progress("Connecting");
   const leader = await findLeader(context);
+  if (isRelative) await compareClocks(leader, context);
   const data = await load(context, at);
   const { database } = data;
   progress("Reading the current data");
@@ -104,6 +110,16 @@ async function intoEnsemble(context: BackupContext, at: PointInTime | undefined)
   for (const warning of warnings) warn(warning);
   print(`Restored. ${leader.name} serves this data from zxid ${zxid} on.`, { restored: true, zxid });
   return exitCodeOf(data);
+}
+
+async function compareClocks(leader: RemoteServer, { clock, warn }: BackupContext): Promise<void> {
+  const sentMs = clock.now().wallMs;
+  const offset = offsetOf((await leader.checkpoint()).timeMs, sentMs, clock.now().wallMs);
+  const difference = offset && clockDifferenceText({ minMs: 0, maxMs: 0 }, offset);
+  if (difference !== undefined)
+    warn(
+      `Warning: This machine's clock is ${difference} that of ${leader.name}, so --at is wrong by that much.`,
+    );
 }
 
 /** Whether the server's log has the txn that created a znode of the backup, which proves that the backup is its own. */

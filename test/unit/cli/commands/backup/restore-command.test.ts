@@ -134,6 +134,12 @@ test("a time is printed as an instant, and one that occurs twice needs an offset
   expect(await run("restore", { at, dryRun: true })).toContain("means 2026-11-01T01:30:00.000-04:00");
 });
 
+test("a duration is counted with a warning if the leader's clock differs, and a zxid without one", async () => {
+  const { run } = await backupOf([A]);
+  expect(await run("restore", { at: "10m ago", dryRun: true })).toMatch(/clock is .* ahead of that of/);
+  expect(await run("restore", { at: "0x100000001", dryRun: true })).not.toContain("clock");
+});
+
 test("old logs in --data-log-dir stop even a dry run", async () => {
   const { run, disk } = await backupOf([A]);
   disk.put("/logs/version-2/log.1", bytes("x"));
