@@ -80,7 +80,12 @@ async function trustedIn(trustStore: Source): Promise<string> {
   const blocks = pemBlocks(text, CERTIFICATE_LABEL);
   if (blocks.length > 0 && certificatesIn(text).length === blocks.length) return `${blocks.join("\n")}\n`;
   // OpenSSL reads up to the first damaged certificate.
-  if (beginsWithCertificate(text) || !trustStore.isFile) return text;
+  if (beginsWithCertificate(text)) return text;
+  // OpenSSL can use nothing of this text, perhaps because of a comment line within a block.
+  const uncommented = text.replace(/^[ \t]*#.*$/gm, "");
+  if (uncommented !== text && uncommented.includes("-----BEGIN "))
+    return trustedIn({ ...trustStore, bytes: Buffer.from(uncommented) });
+  if (!trustStore.isFile) return text;
   if (!text.includes("-----BEGIN "))
     throw new StoreError(
       `${trustStore.name} cannot be used: there is no certificate in it without a comment mark or other text before BEGIN`,

@@ -57,3 +57,9 @@ test("slashes in base64 are no comment mark", () => {
   const block = "-----BEGIN X----- //8= -----END X-----";
   expect(blockStarts(`${block} ${block}`)).toHaveLength(2);
 });
+
+test("a client ignores a comment line within a block, unless OpenSSL can use what precedes that block", async () => {
+  const annotated = b.replace("\n", "\n# a note\n");
+  expect(await ofClient(annotated + c, "ca.pem")).toBe("bc");
+  expect(await withNamedFiles({ ca: a + annotated })).toEqual({ ca: a + annotated });
+});
