@@ -141,6 +141,7 @@ export const RESOURCE_CHECKS: readonly Check<ResourceFacts>[] = [
     meaning:
       "No point in time within the hole can be restored. The log of the backup's source did not reach the previous backup, or that is damaged.",
     fix: "menagerie backup list shows the period. Keep logs for longer than backup.interval, for example with history.keep. The warning ends by itself.",
+    alerts: [{ name: "BackupHole", expr: "backup_recent_holes > 0" }],
     find: ({ numbers: { backup_recent_holes: count = 0 } }) =>
       count > 0 && `The backups have a hole. New holes in the last 24 hours: ${count}.`,
   },

@@ -299,7 +299,7 @@ it("alerts fire for edited metrics of a real server", async () => {
   await using _client = await connect(`127.0.0.1:${server.secureClientPort}`, {
     tls: { ca: ca.pem, cert: pem, key: pem },
   });
-  const page = `${await (await fetch(`http://127.0.0.1:${server.metricsPort}/metrics`)).text()}synced_non_voting_followers 0\n`;
+  const page = `${await (await fetch(`http://127.0.0.1:${server.metricsPort}/metrics`)).text()}synced_non_voting_followers 0\nbackup_recent_holes 0\n`;
   const values: Record<string, number> = {};
   const edited = () =>
     page.replace(/^(\w+) .*/gm, (line, name) => (name in values ? `${name} ${values[name]}` : line));
@@ -320,6 +320,7 @@ it("alerts fire for edited metrics of a real server", async () => {
       ChildListNearLimit: { child_list_limit_percent: 81 },
       ContainerBacklog: { container_backlog: 1 },
       FollowerWithoutVote: { synced_non_voting_followers: 1 },
+      BackupHole: { backup_recent_holes: 1 },
       RuleDamaged: { rule_damaged_count: 1 },
       WritesSlow: { updatelatency_sum: 1e6, updatelatency_count: 100 },
       ReadsSlow: { readlatency_sum: 1e6, readlatency_count: 100 },

@@ -445,6 +445,14 @@ groups:
           condition: backup-overdue
           summary: No server of {{ $labels.job }} has stored a backup for three intervals
           description: Backups hang, fail, or take much longer than backup.interval. Check that backup.to is reachable, and read the log of the server that takes the backups.
+      - alert: MenagerieBackupHole
+        expr: backup_recent_holes > 0
+        labels:
+          severity: warning
+        annotations:
+          condition: backup-hole
+          summary: "{{ $labels.instance }}: A hole has arisen in the scheduled backups in the last 24 hours, other than by a restore."
+          description: No point in time within the hole can be restored. The log of the backup's source did not reach the previous backup, or that is damaged. menagerie backup list shows the period. Keep logs for longer than backup.interval, for example with history.keep. The warning ends by itself.
       - alert: MenagerieDiskNearlyFull
         expr: (menagerie_disk_free_bytes + menagerie_disk_reclaimable_bytes or menagerie_disk_free_bytes) < clamp_max(menagerie_disk_size_bytes / 5, 10 * 2 ^ 30) or menagerie_disk_free_bytes + menagerie_disk_reclaimable_bytes < menagerie_disk_needed_bytes
         for: 1m

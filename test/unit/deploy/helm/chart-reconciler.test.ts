@@ -126,3 +126,16 @@ it.each([
   await firstStep();
   expect(cluster.changes).toEqual(changes);
 });
+
+it("a pod whose state is dated in the future is replaced once that state has been seen for long enough", async () => {
+  vi.useFakeTimers({ toFake: ["performance"] });
+  onTestFinished(() => void vi.useRealTimers());
+  cluster.srvr = "";
+  cluster.pods = [0, 1, 2].map((ordinal) => pod(ordinal, "old", -365 * 24 * 60, false));
+  const reconciler = new Reconciler({ name: "zk", checksum: "sum", selector: "", memberDomain: DOMAIN });
+  await reconciler.step();
+  expect(cluster.changes).toEqual([]);
+  vi.advanceTimersByTime(15_000);
+  await reconciler.step();
+  expect(cluster.changes).toEqual(["DELETE pods/zk-2"]);
+});
