@@ -164,7 +164,11 @@ export class EnsembleMembers {
       /^\d+$/.test(admin) && isAlone
         ? `http://${formatAddress({ ...server, port: Number(admin) })}/commands`
         : undefined;
-    const member = this.#memberAt({ ...server, adminUrl }, adminUrl === undefined && admin !== "none");
+    const expectedId = adminUrl === undefined ? undefined : server.id;
+    const member = this.#memberAt(
+      { ...server, adminUrl, expectedId },
+      adminUrl === undefined && admin !== "none",
+    );
     // A leader that is not read at all proves nothing about the unreachable members.
     const isDiscovered = this.#found!.unlocated.length === 0;
     return { ...member, serverId: server.id || undefined, isDiscovered };

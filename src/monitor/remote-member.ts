@@ -16,6 +16,8 @@ import { type Member, NoEndpointError } from "./member.ts";
 /** A server's client address, and the command URL of its AdminServer if it has one. */
 export interface MemberEndpoints extends ServerAddress {
   readonly adminUrl: string | undefined;
+  /** Set if nobody has named or checked `adminUrl`: the id that its server must report to get credentials, or 0 for any. */
+  readonly expectedId?: number | undefined;
 }
 
 /** A server that runs in another process. Passwords are sent only with the commands that list paths. */
@@ -39,11 +41,17 @@ export function memberAt(
       if (server.adminUrl === undefined) throw new NoEndpointError("its AdminServer is not known");
       // The body of an error status has the reason, as JSON.
       const identity = await currentIdentity(tls);
-      const options = {
-        timeoutMs,
-        identity: { ...identity, ...(/^(top_traffic|dump|wchc)\b/.test(command) && credentials) },
+      const call = async (name: string, login = {}): Promise<string> => {
+        const options = { timeoutMs, identity: { ...identity, ...login } };
+        return (await fetchCommand(new URL(`${server.adminUrl}/${name}`), options)).text;
       };
-      return (await fetchCommand(new URL(`${server.adminUrl}/${command}`), options)).text;
+      if (!/^(top_traffic|dump|wchc)\b/.test(command)) return call(command);
+      if (server.expectedId !== undefined && Object.keys(credentials).length > 0) {
+        const id = /"server_id"\s*:\s*(\d+)/.exec(await call("configuration"))?.[1];
+        if (id === undefined || (server.expectedId !== 0 && Number(id) !== server.expectedId))
+          throw new Error(`from here, ${server.adminUrl} leads to another server`);
+      }
+      return call(command, credentials);
     },
     word: (word) =>
       tls === undefined
