@@ -4,9 +4,11 @@ import { connect as connectTcp } from "node:net";
 import { describe, expect, it, vi } from "vitest";
 import { status } from "../../../src/cli/commands/servers/status.ts";
 import { parseCall, scriptEnvironment } from "../../../src/cli/installation/script-environment.ts";
+import { sendHistoryQuery } from "../../../src/client/feed/send-history-query.ts";
 import { connect, Perms } from "../../../src/client/index.ts";
 import { obstacleToThreads } from "../../../src/transport/io-threads/thread-support.ts";
 import { writeJks } from "../../../src/transport/tls/stores/jks.ts";
+import { collect } from "../../support/clients/action-world.ts";
 import { firstFailure, secureServer, testCa, tlsAs } from "../../support/security/secure-server.ts";
 import { badKeyStores, TestCa } from "../../support/security/test-ca.ts";
 import { until } from "../../support/until.ts";
@@ -58,6 +60,17 @@ describe("the secure port", () => {
     await Promise.all([asAlice.get("/hers"), asBob.get("/his"), asRoot.get("/hers")]);
     await expect(asBob.get("/hers")).rejects.toMatchObject({ code: "NOAUTH" });
     await expect(asAlice.get("/his")).rejects.toMatchObject({ code: "NOAUTH" });
+  });
+
+  it("names the super user once in the history", async () => {
+    const { secure } = await secureServer({
+      "X509AuthenticationProvider.superUser": "CN=root",
+      "history.recordClients": "true",
+    });
+    await using asRoot = await connect(secure, { tls: tlsAs(testCa.issue("root")) });
+    await asRoot.create("/a");
+    const [change] = await collect(sendHistoryQuery(asRoot, { queryType: "changes", path: "/a" }));
+    expect(change).toMatchObject({ users: ["CN=root"] });
   });
 
   it("rejects handshakes beyond the limit, and counts them but not port probes", async () => {

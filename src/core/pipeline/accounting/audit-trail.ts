@@ -6,6 +6,7 @@ import { byOpcode } from "../../../protocol/operations/by-opcode.ts";
 import { CreateRequest, SetACLRequest } from "../../../protocol/records/proto.ts";
 import type { TxnBody } from "../../../protocol/txn.ts";
 import { type AccessControl, aclToText, maskAcl } from "../../auth/acl.ts";
+import { SUPER_SCHEME } from "../../auth/auth-scheme.ts";
 import { znodeTypeName } from "../../operations/create-flags.ts";
 import type { DataTree } from "../../tree/data-tree.ts";
 import type { TxnResult } from "../../tree/tree-types.ts";
@@ -66,7 +67,11 @@ export class AuditTrail {
   ): void {
     const operation = auditedOf(type);
     if (operation === undefined || request.session === null) return;
-    const names = request.ids.map((id) => this.#ca.userName(id)).filter((name) => name.trim() !== "");
+    // A superuser also has the identity with which it has logged in.
+    const names = request.ids
+      .filter(({ scheme }) => scheme !== SUPER_SCHEME)
+      .map((id) => this.#ca.userName(id))
+      .filter((name) => name.trim() !== "");
     this.#outbox.event({
       kind: "audit",
       operation,
