@@ -1,5 +1,5 @@
 import { InvalidQueryError } from "../../history/history-errors.ts";
-import { type PointInTime, parsePointInTime } from "../../history/point-in-time.ts";
+import { choosePointInTime, type PointInTime } from "../../history/point-in-time.ts";
 import { Int64 } from "../../protocol/int64.ts";
 import { validatePath } from "../../protocol/path.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
@@ -17,6 +17,7 @@ export interface FilterOptions {
 export class EntryFilter {
   readonly from: PointInTime | undefined;
   readonly to: PointInTime | undefined;
+  readonly #timeNotes: string[] = [];
   /** The subtree's path with a slash at its end. */
   readonly #prefix: string | undefined;
   readonly #session: Int64 | undefined;
@@ -33,10 +34,26 @@ export class EntryFilter {
       );
     this.#prefix = path?.replace(/\/?$/, "/");
     this.#session = session === undefined ? undefined : Int64.fromHex(session);
-    this.from = pointInTimeOf("--from", from, nowMs);
-    this.to = pointInTimeOf("--to", to, nowMs);
+    this.from = this.#pointInTimeOf("--from", from, nowMs);
+    this.to = this.#pointInTimeOf("--to", to, nowMs);
     if (this.from && this.to && isLater(this.from, this.to))
       throw new ToolkitError(`--from ${from} is later than --to ${to}`, 2);
+  }
+
+  #pointInTimeOf(option: string, text: string | undefined, nowMs: number): PointInTime | undefined {
+    if (text === undefined) return undefined;
+    try {
+      const { point, note } = choosePointInTime(option, text, { nowMs, changesData: false });
+      if (note !== undefined) this.#timeNotes.push(`Note: ${note}.\n`);
+      return point;
+    } catch (error) {
+      throw error instanceof InvalidQueryError ? new ToolkitError(`${option}: ${error.message}`, 2) : error;
+    }
+  }
+
+  /** Names the instants that `--from` and `--to` stand for. */
+  printTimes(print: (text: string) => void): void {
+    for (const line of this.#timeNotes) print(line);
   }
 
   /** Whether one of the paths lies in the subtree. Without `--path`, this also holds for an empty list. */
@@ -71,12 +88,4 @@ export class EntryFilter {
 export function isLater(a: PointInTime, b: PointInTime): boolean {
   if ("zxid" in a && "zxid" in b) return a.zxid > b.zxid;
   return "timeMs" in a && "timeMs" in b && a.timeMs > b.timeMs;
-}
-
-function pointInTimeOf(option: string, text: string | undefined, nowMs: number): PointInTime | undefined {
-  try {
-    return text === undefined ? undefined : parsePointInTime(text, nowMs);
-  } catch (error) {
-    throw error instanceof InvalidQueryError ? new ToolkitError(`${option}: ${error.message}`, 2) : error;
-  }
 }

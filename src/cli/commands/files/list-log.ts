@@ -18,6 +18,7 @@ export interface LogListingOptions extends ListingOptions {
 /** `menagerie log`: prints one line for each operation in txn logs. Returns 1 if any of them is damaged. */
 export function listLog(places: readonly string[], options: LogListingOptions, output: Output): number {
   const filter = new EntryFilter(options, Date.now());
+  filter.printTimes(output.err);
   let exitCode = 0;
   const reportDamage = (message: string): void => {
     output.err(`${message}\n`);

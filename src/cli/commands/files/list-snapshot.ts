@@ -22,6 +22,7 @@ export async function listSnapshot(
   { out, err }: Output,
 ): Promise<number> {
   const filter = new EntryFilter(options, Date.now());
+  filter.printTimes(err);
   const acls = new Map<number, string[] | undefined>([[OPEN_ACL_ID, ["world:anyone:cdrwa"]]]);
   const damage = await readSnapshotFile(snapshotFileAt(place), {
     session(id, timeoutMs) {

@@ -39,7 +39,7 @@ const snapshot = (options: SnapshotListingOptions, place = snapshotFile) =>
 
 async function rows(list: typeof log, options: SnapshotListingOptions, place?: string) {
   const { code, stdout, stderr } = await list({ ...options, json: true }, place);
-  expect([code, stderr]).toEqual([0, ""]);
+  expect([code, stderr.replace(/^Note: --(from|to) .* means .*\n/gm, "")]).toEqual([0, ""]);
   return stdout
     .split("\n")
     .slice(0, -1)
