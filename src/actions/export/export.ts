@@ -46,8 +46,10 @@ export async function readSubtree(
   progress: ZnodeProgress,
   signal: AbortSignal,
   onZnode?: (znode: ExportedZnode, unreadBytes: number) => void,
+  onEphemeral?: (path: string) => void,
 ): Promise<SubtreeExport> {
   const visited = await walk(client, root, { signal, includes: (path) => isExported(root, path) });
+  for (const { path, isEphemeral } of visited.values()) if (isEphemeral) onEphemeral?.(path);
   const znodes: ExportedZnode[] = [];
   let done = 0;
   let unreadBytes = 0;

@@ -79,7 +79,11 @@ export async function deleteFound(
   const deleted = await withProgressBar("Deleting", isJson, (onProgress) =>
     applyDeletion(client, plan, { signal, onProgress, onDeleted, znodesPerSecond: rate }),
   );
-  out(`Deleted ${counted(deleted, "znode")}.`);
+  const keptCount = Object.values(kept).reduce((sum, each) => sum + each, 0);
+  const leftOut = count - deleted + keptCount;
+  out(
+    `Deleted ${counted(deleted, "znode")}.${leftOut > 0 ? ` Left out: ${counted(leftOut, "matching znode")}.` : ""}`,
+  );
   if (deleted < count) out(`Skipped ${counted(count - deleted, "znode")} that changed after the search.`);
   if (undo !== undefined) out(`To revert this, run: ${undo}`);
   emit({ selected: count, deleted, changed: count - deleted, kept, unreadable, undo });

@@ -6,6 +6,7 @@ import {
   importSubtree,
 } from "../../actions/import/import-subtree.ts";
 import { VERSIONS_NOTE } from "../../actions/versions-note.ts";
+import { counted } from "../../base/text.ts";
 import { CliError, CliExit } from "../frame/cli-error.ts";
 import { withProgressBar } from "../print/progress-bar.ts";
 import type { ViewContext } from "./view-context.ts";
@@ -28,6 +29,8 @@ export interface ImportRequest
   readonly root: string;
   /** What the caller has found in the source. */
   readonly sourceWarnings?: readonly string[];
+  /** How many znodes of the source were left out, because they are ephemeral. */
+  readonly ephemerals?: number;
   readonly overwrite?: boolean;
   readonly dryRun?: boolean;
 }
@@ -39,7 +42,7 @@ export interface ImportRequest
 export async function runImport(
   verb: "import" | "copy",
   exported: SubtreeExport,
-  { root, overwrite, dryRun = false, sourceWarnings = [], ...settings }: ImportRequest,
+  { root, overwrite, dryRun = false, sourceWarnings = [], ephemerals = 0, ...settings }: ImportRequest,
   { client, signal, isJson, out, err }: ViewContext,
   overwriteFlag = "--overwrite",
 ): Promise<ImportResult & { readonly path: string; readonly dryRun: boolean }> {
@@ -57,8 +60,9 @@ export async function runImport(
   const { created, updated, unchanged, kept, deleted } = counts;
   const pruned = deleted === undefined ? "" : `${deleted} deleted, `;
   const hint = kept > 0 ? ` (kept: they exist with other data; ${overwriteFlag} overwrites them)` : "";
+  const leftOut = ephemerals > 0 ? `. Left out: ${counted(ephemerals, "ephemeral znode")}` : "";
   out(
-    `${dryRun ? `Would ${verb}` : done} to ${root}: ${created} created, ${updated} updated, ${pruned}${unchanged} unchanged, ${kept} kept${hint}`,
+    `${dryRun ? `Would ${verb}` : done} to ${root}: ${created} created, ${updated} updated, ${pruned}${unchanged} unchanged, ${kept} kept${hint}${leftOut}`,
   );
   // The files of a directory never had versions.
   const notes = created > 0 && settings.files === undefined ? [VERSIONS_NOTE] : undefined;

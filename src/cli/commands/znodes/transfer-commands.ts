@@ -29,8 +29,9 @@ export function copy(invocation: Invocation<ImportFlags>): Promise<number> {
   return withSession(invocation, async (source) => {
     const from = checkPath(args[0]!);
     const root = checkPath(args[1] ?? args[0]!);
+    let ephemerals = 0;
     const subtree = await withProgressBar("read", json, (update) =>
-      readSubtree(source.client, from, update, source.signal),
+      readSubtree(source.client, from, update, source.signal, undefined, () => ephemerals++),
     );
     if (subtree.znodes.length === 0) throw new CliError(`${from} is ephemeral, so it cannot be copied.`);
     if (subtree.znodes.some(({ acl }) => acl?.some(isMasked)))
@@ -39,7 +40,7 @@ export function copy(invocation: Invocation<ImportFlags>): Promise<number> {
       );
     const write = async (context: SessionContext) => {
       if (!flags.dryRun) context.deferTermination();
-      return { source: from, ...(await runImport("copy", subtree, { ...flags, root }, context)) };
+      return { source: from, ...(await runImport("copy", subtree, { ...flags, root, ephemerals }, context)) };
     };
     if (destination.server === undefined) return write(source);
     // The environment holds the source's credentials, so the destination gets none of it.
