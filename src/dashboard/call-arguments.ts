@@ -23,6 +23,7 @@ const seen = {
   czxid: string.required(),
   version: integer({ from: -INT_MAX - 1, to: INT_MAX }).required(),
 };
+const picked = { asOf: searchText(string), picks: shortListOf(integer({ from: 0 }), "positions") };
 const countLimit = integer({ from: -1, to: INT_MAX }).default(-1);
 const byteLimit = integer({ from: -1, unit: "bytes" }).default(-1);
 
@@ -112,13 +113,16 @@ export const ARGUMENTS = {
     mode: oneOf("copy", "move").required(),
     run: oneOf("preview", "write").required(),
   }),
+  restoreChoices: strictOptions({ path }),
   restorePlan: strictOptions({
+    ...picked,
     path,
     scope: oneOf("znode", "subtree").required(),
     from: searchText(string),
     zxid: searchText(string),
   }),
   restore: strictOptions({
+    ...picked,
     path,
     scope: oneOf("znode", "subtree").required(),
     from: searchText(string).required(),

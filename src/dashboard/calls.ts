@@ -25,6 +25,7 @@ import { readDeletedChildren, readHistorical, readStops, readVersions } from "./
 import { readQuota, writeQuota } from "./tree/quotas.ts";
 import { readChildren, readMany, readStats, readZnode, statOf } from "./tree/reads.ts";
 import { previewRestore, restore } from "./tree/restore.ts";
+import { restoreChoices } from "./tree/restore-choices.ts";
 import { search } from "./tree/search.ts";
 import { beginImport, exportSubtree } from "./tree/transfer.ts";
 import { withProgress } from "./tree/with-progress.ts";
@@ -229,6 +230,8 @@ export const STREAMS: {
     return query.filter === "" ? readChildRange(client, query) : limitWalks(readChildRange(client, query));
   },
   copy: ({ validate, limitWalks }, client) => limitWalks(copyOrMove(client, validate(ARGUMENTS.copy))),
+  restoreChoices: ({ validate, limitWalks }, client) =>
+    limitWalks(restoreChoices(client, validate(ARGUMENTS.restoreChoices).path)),
   restorePlan: ({ validate, limitWalks }, client) =>
     limitWalks(previewRestore(client, validate(ARGUMENTS.restorePlan))),
   restore: ({ validate, limitWalks }, client) => limitWalks(restore(client, validate(ARGUMENTS.restore))),

@@ -1,7 +1,7 @@
 import { useSignal } from "@preact/signals";
 import { useEffect } from "preact/hooks";
 import { VERSIONS_NOTE } from "../../../src/actions/versions-note.ts";
-import type { RestorePreview } from "../../../src/dashboard/shared/api.ts";
+import type { RestoreChoices, RestorePreview } from "../../../src/dashboard/shared/api.ts";
 import { Check } from "../../components/controls.tsx";
 import { Dialog } from "../../components/dialog.tsx";
 import { Facts } from "../../components/layout.tsx";
@@ -10,6 +10,7 @@ import { failureOf, stream } from "../../state/api.ts";
 import { openZnode } from "../../state/route.ts";
 import { count, dateAndTime, plural } from "../../values/format.ts";
 import { ZnodeDiff } from "../tree/data-diff.tsx";
+import { DeletionPicker } from "./deletion-picker.tsx";
 import { Omissions } from "./omissions.tsx";
 import type { RestoreTarget } from "./requested.tsx";
 
@@ -30,11 +31,26 @@ export function RestoreDialog({
   const applied = useSignal(0);
   const warnings = useSignal<readonly string[]>([]);
   const isPartial = useSignal(false);
+  const choices = useSignal<RestoreChoices | undefined>(undefined);
+  const picks = useSignal<readonly number[]>([]);
+  const isPicking = useSignal(false);
+  const request = () => ({
+    path,
+    ...target,
+    ...(choices.value && { asOf: choices.value.asOf, picks: picks.value }),
+  });
   // The preview is not polled, so that it cannot change between review and confirmation.
   const load = async (closed: AbortSignal): Promise<void> => {
     [preview.value, problem.value, isPartial.value] = [undefined, "", false];
     try {
-      for await (const each of stream("restorePlan", { path, ...target }, closed)) preview.value = each;
+      if ((target.from ?? target.zxid ?? choices.value) === undefined) {
+        for await (const each of stream("restoreChoices", { path }, closed)) choices.value = each;
+        const { options } = choices.value!;
+        picks.value = options.flatMap(({ isSuggested }, at) => (isSuggested ? at : []));
+        isPicking.value = options.length > 0;
+      }
+      if (isPicking.value) return;
+      for await (const each of stream("restorePlan", request(), closed)) preview.value = each;
     } catch (error) {
       problem.value = failureOf(error).message;
     }
@@ -45,9 +61,14 @@ export function RestoreDialog({
     return () => closing.abort();
   }, []);
   const restore = async (closed: AbortSignal) => {
+    if (isPicking.value) {
+      isPicking.value = false;
+      await load(closed);
+      return "stay";
+    }
     const { from, to, fingerprint } = preview.value!;
     try {
-      for await (const step of stream("restore", { path, ...target, from, to, fingerprint }, closed))
+      for await (const step of stream("restore", { ...request(), from, to, fingerprint }, closed))
         [applied.value, warnings.value] = [step.applied, step.warnings];
     } catch (error) {
       applied.value = 0;
@@ -72,22 +93,47 @@ export function RestoreDialog({
             : "Restore subtree"
       }
       path={path}
-      action={isDone || problem.value || (counts && !hasWork) ? undefined : "Restore"}
+      action={
+        isPicking.value
+          ? "Show the plan"
+          : isDone || problem.value || (counts && !hasWork)
+            ? undefined
+            : "Restore"
+      }
       isWide
       isDangerous={counts !== undefined && counts.delete > 0}
-      isDisabled={counts === undefined || (counts.conflict > 0 && !isPartial.value)}
+      isDisabled={
+        isPicking.value
+          ? picks.value.length === 0
+          : counts === undefined || (counts.conflict > 0 && !isPartial.value)
+      }
       onSubmit={restore}
       onClose={onClose}
     >
-      {problem.value?.split("\n").map((line) => (
-        <Notice key={line} tone="bad">
-          {line}
-        </Notice>
-      ))}
-      {preview.value ? (
-        <Plan preview={preview.value} total={total} target={target} />
+      {problem.value
+        .split("\n")
+        .filter(Boolean)
+        .map((line) => (
+          <Notice key={line} tone="bad">
+            {line}
+          </Notice>
+        ))}
+      {isPicking.value ? (
+        <DeletionPicker choices={choices.value!} picks={picks} />
+      ) : preview.value ? (
+        <Plan preview={preview.value} total={total} target={target} isPicked={picks.value.length > 0} />
       ) : (
         !problem.value && <Loading />
+      )}
+      {picks.value.length > 0 && (preview.value || problem.value) && !isDone && (
+        <p>
+          <button
+            type="button"
+            onClick={() => ([preview.value, problem.value, isPicking.value] = [undefined, "", true])}
+          >
+            Pick other deletions
+          </button>
+        </p>
       )}
       {counts && !hasWork && <Notice tone="info">There is nothing to restore.</Notice>}
       {counts && hasWork && counts.conflict > 0 && (
@@ -107,29 +153,32 @@ function Plan({
   preview,
   total,
   target: { scope, zxid },
+  isPicked,
 }: {
   preview: RestorePreview;
   total: number;
   target: RestoreTarget;
+  isPicked: boolean;
 }) {
   const { from, fromTime, counts, steps, omissions, notes } = preview;
   const facts = Object.entries(STEPS).map(([op, label]) => {
     const number = counts[op as keyof typeof STEPS];
     return [label, number > 0 && plural(number, "znode")];
   });
+  const subject = zxid
+    ? "the znodes of this change"
+    : scope === "znode"
+      ? "the data and the ACL of this znode"
+      : "this subtree";
   const left = counts.conflict + counts.skipped;
   return (
     <>
       <p>
-        Returns{" "}
-        {zxid
-          ? "the znodes of this change"
-          : scope === "znode"
-            ? "the data and the ACL of this znode"
-            : "this subtree"}{" "}
-        to the state at zxid {from}
-        {fromTime && ` (${dateAndTime(Date.parse(fromTime))})`}. The restore is a new write, so history keeps
-        the current state.{counts.create > 0 && ` ${VERSIONS_NOTE}.`}
+        {isPicked
+          ? "Restores the znodes of the deletions that you picked"
+          : `Returns ${subject} to the state at zxid ${from}${fromTime ? ` (${dateAndTime(Date.parse(fromTime))})` : ""}`}
+        . The restore is a new write, so history keeps the current state.
+        {counts.create > 0 && ` ${VERSIONS_NOTE}.`}
       </p>
       {scope === "subtree" && <Facts look="ledger" facts={Object.fromEntries(facts)} />}
       {steps.map(

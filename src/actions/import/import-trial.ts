@@ -1,6 +1,7 @@
 import { batches } from "../../base/batches.ts";
 import { nameOf, parentOf } from "../../protocol/path.ts";
 import { ImportError } from "../export/export-format.ts";
+import { tooLargeText } from "../request-limit.ts";
 import { type ImportTarget, type ImportWrite, limitsOf } from "./import-target.ts";
 
 const TRIAL_WRITES_MAX = 200;
@@ -54,7 +55,8 @@ export async function tryWrites(
       countMax = count >> 2 || 1;
       if (count === 1)
         throw new ImportError(
-          `${writes[at]!.path} could not be checked; it may be larger than jute.maxbuffer allows: ${(error as Error).message}`,
+          tooLargeText(writes[at]!.path, error) ??
+            `${writes[at]!.path} could not be checked; it may be larger than jute.maxbuffer allows: ${(error as Error).message}`,
         );
     }
   }

@@ -1,9 +1,10 @@
 import { shellWord } from "../../base/text.ts";
 import type { ChangeLine, HistoryLine, HistoryQuery, StepLine } from "../../protocol/history.ts";
 import { parentOf, pathAndAncestors } from "../../protocol/path.ts";
-import { type Zxid, zxidText } from "../../protocol/zxid.ts";
+import { zxidBefore } from "./deletions.ts";
 import type { SendQuery } from "./last-deletion.ts";
 import type { SubtreeDeletion } from "./subtree-deletion.ts";
+import { planWithAncestors } from "./with-ancestors.ts";
 
 type Period = Pick<HistoryQuery, "from" | "to">;
 
@@ -11,15 +12,48 @@ type Period = Pick<HistoryQuery, "from" | "to">;
 export interface UndoChoice extends Pick<SubtreeDeletion, "notes" | "paths"> {
   /** Corrects the period's plan for `paths`. */
   readonly revise?: (plan: AsyncIterable<HistoryLine>) => AsyncIterable<HistoryLine>;
+  /** Replaces the period's plan. */
+  readonly plan?: () => AsyncIterable<HistoryLine>;
+}
+
+/** The plan of an undo query, narrowed to a choice. */
+export function chosenPlan(
+  sendQuery: SendQuery,
+  query: HistoryQuery,
+  { paths, plan, revise = (lines) => lines }: UndoChoice,
+): AsyncIterable<HistoryLine> {
+  if (plan !== undefined) return plan();
+  const all = planWithAncestors(sendQuery, query);
+  return paths === undefined ? all : revise(restrictedTo(paths, all));
+}
+
+async function* restrictedTo(
+  paths: ReadonlySet<string>,
+  lines: AsyncIterable<HistoryLine>,
+): AsyncIterable<HistoryLine> {
+  for await (const line of lines)
+    if ((line.type !== "step" && line.type !== "conflict") || paths.has(line.path)) yield line;
 }
 
 /** Finds what one session has deleted at or below `root` in a period, and the containers that were reaped as a result. */
-export async function sessionDeletion(
+export function sessionDeletion(
   sendQuery: SendQuery,
   root: string,
   session: bigint,
   period: Period,
 ): Promise<Period & UndoChoice> {
+  return findDeletes(sendQuery, root, period, (line, ancestors) =>
+    line.cause === undefined ? BigInt(line.session) === session : ancestors.has(line.path),
+  );
+}
+
+/** Chooses some of a period's deletes. `isMeant` also gets the ancestors of the znodes that it has accepted so far. */
+export async function findDeletes(
+  sendQuery: SendQuery,
+  root: string,
+  period: Period,
+  isMeant: (line: ChangeLine, ancestors: ReadonlySet<string>) => boolean,
+): Promise<Period & Required<Omit<UndoChoice, "plan">>> {
   const deletions = new Map<string, ChangeLine>();
   const ancestors = new Set<string>();
   const notes = [] as string[];
@@ -29,8 +63,8 @@ export async function sessionDeletion(
   for await (const line of sendQuery({ ...query, ...period, dataBytesMax: 0 })) {
     if (line.type === "note") notes.push(line.text);
     if (line.type !== "change" || line.kind !== "delete") continue;
-    if (line.cause === undefined ? BigInt(line.session) !== session : !ancestors.has(line.path)) continue;
-    if (deletions.size === 0) from = zxidText((Number(line.zxid) - 1) as Zxid);
+    if (!isMeant(line, ancestors)) continue;
+    if (deletions.size === 0) from = zxidBefore(line);
     to = line.zxid;
     if (!(Number(line.before?.stat.czxid) > Number(from))) deletions.set(line.path, line);
     else if (line.before!.mode !== "ephemeral") skipped.push(createdMeanwhile(line));

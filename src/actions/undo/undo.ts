@@ -2,10 +2,13 @@ import { IN_FLIGHT_MAX, inParallel } from "../../base/concurrency.ts";
 import { type Client, KeeperError } from "../../client/index.ts";
 import { counterOf, trailingSequence } from "../../protocol/counter-marker.ts";
 import type { HistoryLine, RangeLine, StepLine } from "../../protocol/history.ts";
+import { LAST_CHANGE_ZXID } from "../../protocol/operation-marker.ts";
+import { zxidText } from "../../protocol/zxid.ts";
 import { ActionError, PostconditionError } from "../action-error.ts";
 import { statOf } from "../sequence-counter.ts";
 import { absence } from "../walk/paced-walk.ts";
 import { checkParents } from "./check-parents.ts";
+import { checkSize } from "./check-size.ts";
 import { checkUndo } from "./check-undo.ts";
 import { type Schedule, scheduleUndo, type UndoTxn } from "./undo-schedule.ts";
 import { StalePlanError, txnsOf, UndoWriter } from "./undo-writer.ts";
@@ -24,6 +27,13 @@ export interface UndoOptions {
   /** Called between the checks and the first write. It may throw to stop the undo. */
   readonly confirm?: (txns: readonly UndoTxn[], warnings: readonly string[]) => Promise<void>;
   readonly onProgress: (applied: number) => void;
+}
+
+export interface UndoResult extends Pick<UndoWriter, "applied" | "failedRaises"> {
+  /** The restored jobs that another client has already deleted again. */
+  readonly consumed: readonly string[];
+  /** A txn of the undo, with which another undo reverses it. Undefined if it had no steps. */
+  readonly zxid: string | undefined;
 }
 
 /** An undo has stopped after its checks, because of `cause`. */
@@ -75,7 +85,9 @@ export async function dryRunUndo(
   signal: AbortSignal,
 ): Promise<{ readonly warnings: readonly string[]; readonly rejection?: string | undefined }> {
   try {
-    const warnings = await checkUndo(client, txnsOf(schedule, client), signal);
+    const txns = txnsOf(schedule, client);
+    await checkSize(client, txns, signal);
+    const warnings = await checkUndo(client, txns, signal);
     await new UndoWriter(client, signal, () => {}).verify(steps);
     return { warnings };
   } catch (error) {
@@ -96,20 +108,29 @@ export async function applyUndo(
   root: string,
   { steps, schedule }: UndoPlan,
   { signal, confirm, onProgress }: UndoOptions,
-): Promise<Pick<UndoWriter, "applied" | "failedRaises"> & { readonly consumed: readonly string[] }> {
+): Promise<UndoResult> {
   const txns = txnsOf(schedule, client);
-  // One txn is atomic, so the server's own check is enough.
-  const warnings = await checkUndo(client, txns.length > 1 ? txns : [], signal).catch((error: unknown) => {
+  const check = async (): Promise<string[]> => {
+    await checkSize(client, txns, signal);
+    // One txn is atomic, so the server's own check is enough.
+    return checkUndo(client, txns.length > 1 ? txns : [], signal);
+  };
+  const warnings = await check().catch((error: unknown) => {
     if (!(error instanceof ActionError)) throw error;
     throw new ActionError(`${error.message}. Nothing was changed.`, error.code);
   });
   await confirm?.(txns, warnings);
-  const writer = new UndoWriter(client, signal, onProgress);
+  let zxid: string | undefined;
+  const writer = new UndoWriter(client, signal, (applied) => {
+    // Later txns may only raise a counter, and then belong to no operation.
+    if (applied > 0) zxid ??= zxidText(client[LAST_CHANGE_ZXID]);
+    onProgress(applied);
+  });
   try {
     await writer.verify(steps);
     await writer.run(root, txns);
     const consumed = txns.length > 1 ? await checkResult(client, steps) : [];
-    return { applied: writer.applied, failedRaises: writer.failedRaises, consumed };
+    return { applied: writer.applied, failedRaises: writer.failedRaises, consumed, zxid };
   } catch (error) {
     throw new UndoStoppedError(error, writer);
   }

@@ -87,8 +87,11 @@ const undo = historyCommand("undo", {
   group: "history",
   summary: "bring back a deleted subtree, or revert one operation or the changes of a period",
   details:
-    "With only a path, the command restores the subtree as it was before its last deletion began. " +
-    "If it cannot tell which deletion you mean, it changes nothing and prints a command for each. " +
+    "With only a path, the command reverts one session's deletion: the last one of that znode, or else the only one " +
+    "below it. If you may mean another one, it lists them at a terminal and lets you pick. With --no-guess, it " +
+    "changes nothing, prints a command for each, and exits with 1. Otherwise, as with --yes, it may guess, and then " +
+    "says so in its last line. To revert a wrong value, give --from the last good state, and name the narrowest " +
+    "path, because every later change below it is reverted. " +
     `A zxid stands for the whole operation that it belongs to, such as a recursive delete or an import. ${VERSIONS_NOTE}. ` +
     "Ephemeral znodes, reconfigurations and redactions are skipped. With --data-dir, the plan is computed " +
     "from the files, and is applied only if you add --server, which can be Apache ZooKeeper.",
@@ -101,7 +104,15 @@ const undo = historyCommand("undo", {
     { syntax: "[path]", description: "revert only changes in this subtree", complete: "znode" },
   ],
   flags: [
-    ...RANGE_FLAGS,
+    {
+      syntax: "--from <time>",
+      description: `return to the last good state, which is that at ${POINT_IN_TIME}`,
+    },
+    RANGE_FLAGS[1]!,
+    {
+      syntax: "--no-guess",
+      description: "change nothing if it is not certain which deletion the path means",
+    },
     {
       syntax: "--txn",
       description: "revert only this transaction of the operation",
@@ -117,8 +128,9 @@ const undo = historyCommand("undo", {
   ],
   examples: [
     "menagerie undo /jobs",
+    "menagerie undo /jobs --no-guess --yes",
     "menagerie undo 0x1a --dry-run",
-    'menagerie undo --from "10m ago" /jobs',
+    'menagerie undo --from "10m ago" /config/db',
   ],
 });
 

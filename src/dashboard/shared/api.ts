@@ -196,6 +196,7 @@ export interface Pieces {
   /** `scanned` counts all names of this call so far. The last piece's cursor leads to the next range. */
   childRange: { readonly names: readonly string[]; readonly scanned: number; readonly cursor: string | null };
   copy: CopyProgress;
+  restoreChoices: RestoreChoices;
   restorePlan: RestorePreview;
   restore: { readonly applied: number; readonly warnings: readonly string[] };
   setAclOfSubtree: AclProgress;
@@ -243,6 +244,22 @@ export interface CopyProgress {
   readonly kept: number;
   readonly examples: readonly Omission[];
   readonly warnings: readonly string[];
+}
+
+/** The deletions that the restore of a deleted znode may mean. */
+export interface RestoreChoices {
+  /** The zxid up to which the history was searched. Later calls pass it, so that the positions in the list hold. */
+  readonly asOf: string;
+  /** Empty if the choice is certain. */
+  readonly options: readonly {
+    readonly time: string;
+    readonly who: string;
+    readonly znodes: number;
+    readonly paths: readonly string[];
+    readonly repeatsJobs: boolean;
+    readonly isSuggested: boolean;
+  }[];
+  readonly notes: readonly string[];
 }
 
 /** What a restore would do. */

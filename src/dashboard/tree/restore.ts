@@ -1,23 +1,24 @@
 // Restores a znode or a subtree with the action of `menagerie undo`.
 
 import { createHash } from "node:crypto";
-import { subtreeDeletion } from "../../actions/undo/subtree-deletion.ts";
+import { notesAboutJobs } from "../../actions/undo/job-notes.ts";
+import { chosenPlan, type UndoChoice } from "../../actions/undo/session-deletion.ts";
 import { applyUndo, dryRunUndo, planUndo, type UndoPlan, UndoStoppedError } from "../../actions/undo/undo.ts";
 import type { Raise } from "../../actions/undo/undo-schedule.ts";
 import { StalePlanError } from "../../actions/undo/undo-writer.ts";
-import { planWithAncestors } from "../../actions/undo/with-ancestors.ts";
 import { sendHistoryQuery } from "../../client/feed/send-history-query.ts";
 import type { Client } from "../../client/index.ts";
 import type { StepLine } from "../../protocol/history.ts";
 import { CallRejectedError, failureOf } from "../failure.ts";
 import { LIMITS } from "../limits.ts";
 import { EXAMPLES_MAX, type Omission, type Pieces, type RestorePreview } from "../shared/api.ts";
+import { chosenDeletion, type Picks, unaskedDeletion } from "./restore-choices.ts";
 import { withProgress } from "./with-progress.ts";
 import { tooLarge } from "./writes.ts";
 
 const COMPARED_BYTES = 128 * 1024;
 
-interface Target {
+interface Target extends Picks {
   readonly path: string;
   readonly scope: "znode" | "subtree";
 }
@@ -34,18 +35,23 @@ export async function* previewRestore(
     ...target
   }: Target & { readonly from?: string | undefined; readonly zxid?: string | undefined },
 ): AsyncIterable<RestorePreview> {
-  const deletion =
-    (zxid ?? from) === undefined
-      ? await subtreeDeletion((query) => sendHistoryQuery(client, query), target.path)
-      : undefined;
+  const isDeletion = (zxid ?? from) === undefined;
+  const deletion = isDeletion
+    ? ((await chosenDeletion(client, target)) ?? (await unaskedDeletion(client, target.path)))
+    : undefined;
   const reverted =
     zxid === undefined ? { from: deletion?.from ?? from!, to: deletion?.to ?? "now" } : { zxid };
-  const { plan, preview } = await planRestore(client, target, reverted);
+  const { plan, preview } = await planRestore(client, target, reverted, deletion);
   const { warnings } = await dryRunUndo(client, plan, new AbortController().signal);
   yield {
     ...preview,
     fromTime: deletion?.time ?? preview.fromTime,
-    notes: [...(deletion?.notes ?? []), ...preview.notes, ...warnings],
+    notes: [
+      ...(deletion?.notes ?? []),
+      ...preview.notes,
+      ...notesAboutJobs(plan.steps, from !== undefined),
+      ...warnings,
+    ],
   };
 }
 
@@ -56,7 +62,13 @@ export async function* restore(
     Pick<RestorePreview, "from" | "to" | "fingerprint"> & { readonly zxid?: string | undefined },
 ): AsyncIterable<Pieces["restore"]> {
   const { from, to, zxid } = request;
-  const { plan, preview } = await planRestore(client, request, zxid === undefined ? { from, to } : { zxid });
+  const deletion = await chosenDeletion(client, request);
+  const { plan, preview } = await planRestore(
+    client,
+    request,
+    zxid === undefined ? { from, to } : { zxid },
+    deletion,
+  );
   if (preview.fingerprint !== request.fingerprint)
     throw new CallRejectedError(
       "CONFLICT",
@@ -91,6 +103,7 @@ async function planRestore(
   client: Client,
   { path, scope }: Target,
   reverted: Reverted,
+  choice: UndoChoice = { notes: [] },
 ): Promise<{ plan: UndoPlan; preview: RestorePreview }> {
   const omissions: Omission[] = [];
   const notes: string[] = [];
@@ -98,12 +111,16 @@ async function planRestore(
   const listed = { conflict: 0, skipped: 0 };
   let size = 0;
   let bytes = 0;
-  const lines = planWithAncestors((query) => sendHistoryQuery(client, query), {
-    queryType: "undo",
-    path,
-    depth: scope === "znode" ? 0 : -1,
-    ...reverted,
-  });
+  const lines = chosenPlan(
+    (query) => sendHistoryQuery(client, query),
+    {
+      queryType: "undo",
+      path,
+      depth: scope === "znode" ? 0 : -1,
+      ...reverted,
+    },
+    choice,
+  );
   const plan = await planUndo(client, lines, (line) => {
     if (line.type === "step") {
       size++;

@@ -199,3 +199,25 @@ test("a version has a link and can be restored, and so can a deleted subtree", a
   await closed();
   expect([await stored("/conf"), await stored("/conf/child")]).toEqual(['{"max":20}', "kept"]);
 });
+
+test("a visitor picks among the deletions that a restore may mean", async () => {
+  for (const path of ["/shop", "/shop/old", "/shop/db", "/shop/flags"]) await zk.create(path, { data: path });
+  for (const path of ["/shop/old", "/shop/db", "/shop"]) await (await fixture.client()).deleteAll(path);
+  await tab.go("tree/shop");
+  await tab.press("Restore deleted znode");
+  await tab.see("It is unclear which deletion you mean");
+  const boxes = tab.page.locator("dialog").getByRole("checkbox");
+  expect([await boxes.count(), await tab.violations()]).toEqual([4, []]);
+  expect(await tab.page.locator("dialog .notice").count()).toBe(0);
+  await tab.answer("Show the plan");
+  await tab.see("4 znodes");
+  await tab.answer("Pick other deletions");
+  await tab.page.getByRole("checkbox", { name: "Suggested" }).uncheck();
+  for (const at of [0, 1]) await boxes.nth(at).check();
+  await tab.answer("Show the plan");
+  await tab.see("3 znodes");
+  await tab.answer("Restore");
+  await closed();
+  await zk.sync("/");
+  expect((await zk.children("/shop")).children.toSorted()).toEqual(["db", "flags"]);
+});

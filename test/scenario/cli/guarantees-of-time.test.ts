@@ -51,7 +51,11 @@ test("a time that the clock has passed twice is rejected with both zxids, and a 
   );
 });
 
-test("a steady clock gives no note", async () => {
+test("a steady clock gives only the note about the chosen instant", async () => {
   const { at } = await historyOf({ good: -10, mistake: 10 });
-  expect(await at.menagerie("get", "/a", "--at", NOON)).toEqual({ code: 0, out: "good\n", err: "" });
+  expect(await at.menagerie("get", "/a", "--at", NOON)).toEqual({
+    code: 0,
+    out: "good\n",
+    err: expect.stringMatching(/^Note: --at \S+ means \S+\n$/),
+  });
 });

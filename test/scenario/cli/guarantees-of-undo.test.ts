@@ -195,14 +195,14 @@ test("undo PATH does not take one recreated znode in each branch for an undone d
 
 test("undo PATH names the deletions that it leaves out, with a command that reverts them", async () => {
   const follow = ({ err }: { err: string }) =>
-    menagerie(.../undo --from \S+ --to \S+ [/\w]+/.exec(err)![0].split(" "), "--yes", "--partial");
+    menagerie(.../undo --from [^`]+/.exec(err)![0].split(" "), "--yes", "--partial");
   const root = await newTree(2);
   await zk.delete(`${root}/b1/n0`);
   await zk.set(root, "newer");
   await anyone.deleteAll(root);
   const undone = await menagerie("undo", root, "--yes");
   expect([undone.err, await size(root)]).toEqual([
-    expect.stringMatching(/leaves out 1 earlier deletion.*b1\/n0/),
+    expect.stringMatching(/leaves out the deletion .*b1\/n0/),
     22,
   ]);
   await follow(undone);
@@ -225,30 +225,7 @@ describe("undo PATH beside a worker", () => {
     return { root, queue, finishJobs, state };
   }
 
-  async function expectChoice({ root, state }: Awaited<ReturnType<typeof shop>>) {
-    const zxids = await zxidsOf(root);
-    const { code, err } = await menagerie("undo", root, "--yes", "--partial");
-    const commands = [...err.matchAll(/`menagerie (undo .*)`/g)].map((match) => match[1]!.split(" "));
-    expect([code, commands.length > 1, await zxidsOf(root)]).toEqual([1, true, zxids]);
-    expect([(await menagerie(...commands[0]!, "--yes")).code, await state()]).toEqual([0, [true, 0]]);
-  }
-
-  test.each([1, 2])("prints a command for each deletion if %i jobs were finished since", async (count) => {
-    const app = await shop();
-    await app.finishJobs(5);
-    await anyone.deleteAll(app.root);
-    await app.finishJobs(count);
-    await expectChoice(app);
-  });
-
-  test("does so too if a job was finished just before", async () => {
-    const app = await shop();
-    await app.finishJobs(1);
-    await anyone.deleteAll(app.root);
-    await expectChoice(app);
-  });
-
-  test("and if another worker had just started a job again", async () => {
+  test("restores the subtree and no job if another worker had just started a job again", async () => {
     const app = await shop();
     const { path } = await zk.create(`${app.root}/job-`, { mode: "persistent-sequential" });
     await zk.set(path, "the first attempt");
@@ -259,11 +236,11 @@ describe("undo PATH beside a worker", () => {
     await recordStart(other, { path, stat });
     await zk.delete(finished.path);
     await anyone.deleteAll(app.root);
-    await expectChoice(app);
+    expect((await menagerie("undo", app.root, "--yes", "--no-guess")).code).toBe(0);
     expect([await size(path), await size(finished.path)]).toEqual([1, 0]);
   });
 
-  test.each([0, 3, 12])("restores the subtree and no job if %i jobs were finished since", async (count) => {
+  test.each([0, 1, 12])("restores the subtree and no job if %i jobs were finished since", async (count) => {
     const { root, finishJobs, state } = await shop();
     await finishJobs(5);
     await anyone.deleteAll(root);
@@ -283,7 +260,7 @@ describe("undo PATH beside a worker", () => {
     await finishJobs(5);
     const { code, err } = await menagerie("undo", root, "--yes");
     expect([code, await state()]).toEqual([1, [true, 0]]);
-    expect(err).toContain("which seems to have been undone. A finished job would run again");
+    expect(err).toContain("Some were restored before. A finished job would run again");
   });
 });
 

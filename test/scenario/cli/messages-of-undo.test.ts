@@ -53,7 +53,7 @@ test("with --json, the result counts the changes and the conflicts", () =>
       type: "result",
       applied: 2,
       conflicts: 1,
-      text: "Undone with 2 changes.",
+      text: "Undone with 2 changes. Left out: 1 znode with a conflict.",
     });
   }));
 

@@ -315,7 +315,7 @@ describe("undo", () => {
         message: expect.stringMatching(/1 conflict\. Add --partial/),
       });
       await t.zk.setAcl(`${t.path}/b`, parseAcl("world:anyone:r"));
-      expect((await error()).message).toMatch(/2 conflicts\.$/);
+      expect((await error()).message).toMatch(/2 conflicts\.\n.*--from/);
     }));
 
   test("from files only plans, unless it has a server", () =>

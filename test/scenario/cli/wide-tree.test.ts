@@ -364,14 +364,16 @@ describe("a tree of 300 children", () => {
     copy: "restore",
     delete: "restore",
     deleted: "restore",
+    restoreChoices: "restore",
     restorePlan: "restore",
     restore: withPath(async (path) => {
       const copy = { path, scope: "subtree" };
       await pieces("copy", { ...(await seen(ROOT)), destination: path, mode: "copy", run: "write" });
       await pieces("delete", { ...(await seen(path)), ...copy });
       expect((await page.call("deleted", { path: "/" }))[0]).toMatchObject({ path });
-      const { from, to, fingerprint } = (await page.pieces("restorePlan", copy))[0]!;
-      await pieces("restore", { ...copy, from, to, fingerprint });
+      const { asOf } = (await page.pieces("restoreChoices", { path }))[0]!;
+      const { from, to, fingerprint } = (await page.pieces("restorePlan", { ...copy, asOf }))[0]!;
+      await pieces("restore", { ...copy, asOf, from, to, fingerprint });
       await expectTreeAt(path);
     }),
   };

@@ -8,13 +8,24 @@ import type { ViewContext } from "../../views/view-context.ts";
 /** Runs a history query on a server, or on its files. */
 export type QueryHistory = (query: HistoryQuery) => AsyncIterable<HistoryLine>;
 
+/** Runs `work` on each running member of the ensemble, and resolves with the results of those that have one. */
+export type OnEachMember = <T>(
+  work: (sendQuery: QueryHistory) => Promise<T | undefined>,
+) => Promise<{ readonly address: string; readonly result: T }[]>;
+
 /** The context of a command that queries history. */
 export interface HistoricalContext {
   readonly sendQuery: QueryHistory;
+  /** Undefined if files are read. */
+  readonly onEachMember?: OnEachMember | undefined;
+  /** Prints a warning if this machine's clock is far from the server's. Undefined without a server. */
+  readonly warnOfClock?: (() => Promise<void>) | undefined;
   /** The server on which an undo is made. Undefined if only files are read. */
   readonly client: Client | undefined;
   /** Prompts the user and reads the answer. Undefined without a terminal. */
   readonly prompt: ((query: string) => Promise<string>) | undefined;
+  /** Called when the user has confirmed an undo. Only Node.js's own handler of SIGTERM can end a prompt cleanly. */
+  readonly onConfirmed?: (() => void) | undefined;
   readonly console: Console;
   readonly outBytes?: ViewContext["outBytes"];
   readonly paint: Painter;
@@ -30,6 +41,7 @@ export type HistoricalOptions = ReadViewOptions & {
   readonly last?: number | undefined;
   readonly yes?: boolean | undefined;
   readonly deletedBy?: string | undefined;
+  readonly noGuess?: boolean | undefined;
   readonly txn?: boolean | undefined;
   readonly partial?: boolean | undefined;
   readonly dryRun?: boolean | undefined;

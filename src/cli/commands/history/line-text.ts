@@ -1,6 +1,7 @@
 import { createHash } from "node:crypto";
 import { structuredPatch } from "diff";
 import { dataOf } from "../../../actions/znode-values.ts";
+import { localTimeText } from "../../../history/point-in-time.ts";
 import { hbaseFields } from "../../../monitor/applications/hbase-values.ts";
 import type {
   BeforeAndAfter,
@@ -103,10 +104,7 @@ function author(
 
 /** A time in the local zone, in a form that `--at` accepts. */
 function localTime(iso: string): string {
-  const offsetMs = -new Date(iso).getTimezoneOffset() * 60_000;
-  if (offsetMs === 0) return iso;
-  const zone = (offsetMs < 0 ? "-" : "+") + new Date(Math.abs(offsetMs)).toISOString().slice(11, 16);
-  return new Date(Date.parse(iso) + offsetMs).toISOString().replace("Z", zone);
+  return localTimeText(Date.parse(iso));
 }
 
 function details(change: BeforeAndAfter, paint: Painter): string[] {

@@ -6,7 +6,7 @@ import { EnsembleMembers } from "../../../monitor/ensemble-members.ts";
 import type { ChangeLine } from "../../../protocol/history.ts";
 import { type Zxid, zxidText } from "../../../protocol/zxid.ts";
 import { addressesOf } from "../../frame/members.ts";
-import type { QueryHistory } from "./historical-context.ts";
+import type { OnEachMember, QueryHistory } from "./historical-context.ts";
 
 type Origin = Pick<ChangeLine, "users" | "addresses" | "clientName">;
 
@@ -37,7 +37,7 @@ export function withOrigins(
           continue;
         }
         if (!origins.has(line.session) && origins.size < LOOKUPS_MAX && misses < MISSES_MAX) {
-          clients ??= await connectToEach(connectString, options);
+          clients ??= (await connectToEach(connectString, options)).map(([, client]) => client);
           working ??= new Set(clients);
           const origin = await originOf(line, working, signal);
           origins.set(line.session, origin);
@@ -51,8 +51,34 @@ export function withOrigins(
   };
 }
 
+/** Lets a command send queries to each member. One that fails or takes too long has no result. */
+export function eachMember(
+  connectString: string,
+  options: ConnectOptions,
+  signal: AbortSignal,
+): OnEachMember {
+  return async (work) => {
+    const lookups = (await connectToEach(connectString, options)).map(async ([address, client]) => {
+      const deadline = AbortSignal.any([signal, AbortSignal.timeout(QUERY_MS)]);
+      try {
+        await client.sync("/", { signal: deadline });
+        const result = await work((query) => sendHistoryQuery(client, query, deadline));
+        return result === undefined ? [] : [{ address, result }];
+      } catch {
+        return [];
+      } finally {
+        await client.close();
+      }
+    });
+    return (await Promise.all(lookups)).flat();
+  };
+}
+
 /** Opens a session on each server that is running, or none if there is only the one that has been queried. */
-async function connectToEach(connectString: string, options: ConnectOptions): Promise<Client[]> {
+async function connectToEach(
+  connectString: string,
+  options: ConnectOptions,
+): Promise<(readonly [address: string, client: Client])[]> {
   // A name for DNS SRV records lists no servers.
   if (connectString.includes("://")) return [];
   const named = addressesOf(connectString).map((server) => ({ ...server, adminUrl: undefined }));
@@ -60,9 +86,8 @@ async function connectToEach(connectString: string, options: ConnectOptions): Pr
   if (servers.length < 2) return [];
   const states = await Promise.all(servers.map((server) => server.word("srvr").catch(() => "")));
   const chroot = connectString.replace(/^[^/]*/, "");
-  return servers
-    .filter((_, at) => states[at]!.includes("Mode: "))
-    .map(({ address }) => connectLazily(address + chroot, options));
+  const running = servers.filter((_, at) => states[at]!.includes("Mode: "));
+  return running.map(({ address }) => [address + chroot, connectLazily(address + chroot, options)] as const);
 }
 
 /** Looks a change up on all servers. A server that fails is removed from `working`. */

@@ -1,15 +1,18 @@
+import { ActionError } from "../../../actions/action-error.ts";
 import { lastDeletion } from "../../../actions/undo/last-deletion.ts";
 import { sessionDeletion } from "../../../actions/undo/session-deletion.ts";
-import { subtreeDeletion } from "../../../actions/undo/subtree-deletion.ts";
 import type { Client } from "../../../client/client.ts";
-import { parsePointInTime } from "../../../history/point-in-time.ts";
-import type { HistoryQuery } from "../../../protocol/history.ts";
+import { choosePointInTime } from "../../../history/point-in-time.ts";
+import { HistoryError, type HistoryQuery } from "../../../protocol/history.ts";
+import { CliError, CliExit } from "../../frame/cli-error.ts";
 import { checkPath } from "../../frame/path-check.ts";
 import { READS } from "../../views/reads.ts";
 import { viewOutput } from "../../views/view-context.ts";
 import { AuthorNames } from "./author-names.ts";
+import { chooseDeletion } from "./choose-deletion.ts";
 import { historicalClient } from "./historical-client.ts";
 import type { HistoricalArgs, HistoricalContext, HistoricalOptions } from "./historical-context.ts";
+import { notesAboutReach } from "./history-reach.ts";
 import { printLine } from "./line-text.ts";
 import { undo } from "./undo.ts";
 import { type HistoryCommandName, misuse, requireValue } from "./usage.ts";
@@ -23,12 +26,44 @@ export async function runHistorical(
   provided: HistoricalArgs,
   context: HistoricalContext,
 ): Promise<void> {
-  for (const option of ["at", "from", "to"] as const)
-    if (provided.options[option] !== undefined) requireValue(option, provided.options[option]);
-  if (name === "history") await runHistory(provided, context);
-  else if (name === "diff") await runDiff(provided, context);
-  else if (name === "undo") await runUndo(provided, context);
-  else await runRead(name, provided, context);
+  const resolved = { ...provided, options: await withChosenTimes(name, provided.options, context) };
+  try {
+    if (name === "history") await runHistory(resolved, context);
+    else if (name === "diff") await runDiff(resolved, context);
+    else if (name === "undo") await runUndo(resolved, context);
+    else await runRead(name, resolved, context);
+  } catch (error) {
+    const isOwn = error instanceof ActionError || error instanceof HistoryError || error instanceof CliError;
+    if (!isOwn || !(error.code === "PASTUNKNOWN" || (error.code === "NONODE" && name in READS))) throw error;
+    const notes = await notesAboutReach(provided.args.find((arg) => arg.startsWith("/")) ?? "/", context);
+    throw new CliError(
+      [error.message, ...notes.map((text) => `${text}.`)].join("\n"),
+      CliExit.failed,
+      error.code,
+    );
+  }
+}
+
+/** Replaces each time with its instant, and prints that. It is read here, because the server may be in another zone. */
+async function withChosenTimes(
+  name: HistoryCommandName,
+  options: HistoricalOptions,
+  context: HistoricalContext,
+): Promise<HistoricalOptions> {
+  const reading = { nowMs: Date.now(), changesData: name === "undo" && !options.dryRun };
+  const chosen = { ...options };
+  let usesOwnClock = false;
+  for (const option of ["at", "from", "to"] as const) {
+    const text = options[option];
+    if (text === undefined) continue;
+    requireValue(option, text);
+    const { point, note, isRelative } = choosePointInTime(`--${option}`, text, reading);
+    if (note !== undefined) printLine({ type: "note", text: note }, context);
+    if ("timeMs" in point && text !== "now") chosen[option] = new Date(point.timeMs).toISOString();
+    usesOwnClock ||= isRelative;
+  }
+  if (usesOwnClock) await context.warnOfClock?.();
+  return chosen;
 }
 
 function runHistory({ args, options }: HistoricalArgs, context: HistoricalContext): Promise<void> {
@@ -65,7 +100,7 @@ async function runUndo({ args, options }: HistoricalArgs, context: HistoricalCon
     return undo({ queryType: "undo", path, from, to }, options, context, choice);
   }
   if (!isRange && !hasZxid && !options.txn && options.to === undefined) {
-    const { from, to, ...choice } = await subtreeDeletion(context.sendQuery, path, true);
+    const { from, to, ...choice } = await chooseDeletion(path, options, context);
     return undo({ queryType: "undo", path, from, to }, options, context, choice);
   }
   const zxid = isRange ? undefined : hasZxid ? args[0] : (await lastDeletion(context.sendQuery, path)).zxid;
@@ -85,7 +120,7 @@ async function runRead(
   const path = checkPath(args[0] ?? "/");
   const depth = read.depth(options);
   const dataBytesMax = read.needsData ? undefined : 0;
-  const query = { queryType: "state", path, depth, dataBytesMax, at: pointInTimeOf(options.at) } as const;
+  const query = { queryType: "state", path, depth, dataBytesMax, at: options.at } as const;
   // These commands only read.
   const client = (await historicalClient(query, context)) as Client;
   const view = { ...viewOutput(console, isJson, outBytes), client, paint, signal };
@@ -94,6 +129,7 @@ async function runRead(
 
 async function printQuery(query: HistoryQuery, ifEmpty: string, context: HistoricalContext): Promise<void> {
   let isEmpty = true;
+  let hasChange = false;
   let lacksOrigin = false;
   const names = new AuthorNames();
   if (query.queryType === "changes" && !context.isJson) await names.load(query.path, context);
@@ -102,9 +138,12 @@ async function printQuery(query: HistoryQuery, ifEmpty: string, context: Histori
     // After a note about a gap or an ACL, it would be wrong to say that nothing has changed.
     isEmpty = false;
     if (line.type === "change") lacksOrigin ||= line.session !== "0x0" && !line.addresses?.length;
+    hasChange ||= line.type === "change";
     names.see(line);
     printLine(line, context, line.type === "change" ? names.get(line.session) : undefined);
   }
+  if (query.queryType === "changes" && !hasChange && query.last !== 0)
+    for (const text of await notesAboutReach(query.path, context)) printLine({ type: "note", text }, context);
   if (lacksOrigin && !context.isJson) context.console.err(NO_ORIGIN);
 }
 
@@ -115,12 +154,5 @@ function checkCount(name: HistoryCommandName, args: readonly string[], min: numb
 }
 
 function rangeOf({ from, to }: HistoricalOptions): Pick<HistoryQuery, "from" | "to"> {
-  return { from: pointInTimeOf(from), to: pointInTimeOf(to) };
-}
-
-/** A time is read here, because the server may be in another time zone. */
-function pointInTimeOf(text: string | undefined): string | undefined {
-  if (text === undefined || text === "now") return text;
-  const point = parsePointInTime(text, Date.now());
-  return "zxid" in point ? text : new Date(point.timeMs).toISOString();
+  return { from, to };
 }

@@ -1,4 +1,3 @@
-import type { Client } from "../../../client/client.ts";
 import { parseConnectString } from "../../../client/connect-string.ts";
 import { CliError, CliExit } from "../../frame/cli-error.ts";
 import { connectOptionsOf } from "../../frame/connection.ts";
@@ -9,7 +8,8 @@ import { type Output, plainConsole } from "../../print/output.ts";
 import { painter } from "../../print/painter.ts";
 import { withSession } from "../../session/with-session.ts";
 import { READS } from "../../views/reads.ts";
-import type { HistoricalOptions, QueryHistory } from "./historical-context.ts";
+import type { HistoricalContext, HistoricalOptions, QueryHistory } from "./historical-context.ts";
+import { eachMember } from "./other-members.ts";
 import { type FileFlags, queryFiles } from "./query-files.ts";
 import { queryServer } from "./query-server.ts";
 import { runHistorical } from "./run-historical.ts";
@@ -18,6 +18,8 @@ import type { HistoryCommandName } from "./usage.ts";
 /** The flags that say where a command reads history. */
 export interface HistoryFlags extends SessionFlags, Partial<FileFlags>, HistoricalOptions {
   readonly all?: boolean;
+  /** False with `--no-guess`. */
+  readonly guess?: boolean;
 }
 
 /** How many changes `history` lists on a terminal by default. A pipe gets all, as scripts expect. */
@@ -61,33 +63,32 @@ async function run(name: HistoryCommandName, invocation: Invocation<HistoryFlags
     isJson: flags.json === true,
     prompt: name === "undo" ? await invocation.prompt() : undefined,
   };
-  const runOn = (source: QueryHistory, client?: Client, signal = new AbortController().signal) => {
+  const runOn = (source: QueryHistory, session?: Partial<HistoricalContext>) => {
     const sendQuery = isLimited ? newestOnly(source, output) : source;
-    return runHistorical(name, { args, options: flags }, { ...terminal, sendQuery, client, signal });
+    const options = { ...flags, noGuess: flags.guess === false };
+    const context = { ...terminal, sendQuery, client: undefined, signal: new AbortController().signal };
+    return runHistorical(name, { args, options }, { ...context, ...session });
   };
   // MENAGERIE_SERVER does not count here: it must not turn a plan from files into writes.
   if (files !== undefined && flags.server === undefined)
     return runOn(queryFiles(files)).then(() => CliExit.ok);
   return withSession(invocation, (context) => {
-    const { client, connection, signal } = context;
+    const { client, connection, signal, warnOfClock } = context;
     if (name in READS && flags.at === undefined) {
       const { argsMax, show } = READS[name as keyof typeof READS];
       if (args.length > argsMax) context.err(`Ignored: ${args.slice(argsMax).join(" ")}`);
       return show(checkPath(args[0]!), flags, context, args[1]);
     }
     if (name === "undo" && flags.yes && !flags.dryRun) context.deferTermination();
-    const { prompt } = terminal;
-    // Not before the reply: only Node.js's own handler restores the terminal's mode when SIGTERM ends a prompt.
-    terminal.prompt = prompt && ((query) => prompt(query).finally(context.deferTermination));
-    if (files === undefined)
-      return runOn(
-        queryServer(connection, client, connectOptionsOf(flags, variables), signal),
-        client,
-        signal,
-      );
+    const session = { client, signal, warnOfClock, onConfirmed: context.deferTermination };
+    if (files === undefined) {
+      const options = connectOptionsOf(flags, variables);
+      const onEachMember = eachMember(connection.connectString, options, signal);
+      return runOn(queryServer(connection, client, options, signal), { ...session, onEachMember });
+    }
     if (parseConnectString(connection.connectString).chroot !== "")
       throw new CliError("The files have full paths, so --server must have no chroot");
-    return runOn(queryFiles(files), client, signal);
+    return runOn(queryFiles(files), session);
   });
 }
 

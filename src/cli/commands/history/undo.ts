@@ -1,5 +1,7 @@
 import { listed, PostconditionError } from "../../../actions/action-error.ts";
-import type { UndoChoice } from "../../../actions/undo/session-deletion.ts";
+import { isWithin } from "../../../actions/inspect.ts";
+import { notesAboutJobs } from "../../../actions/undo/job-notes.ts";
+import { chosenPlan, type UndoChoice } from "../../../actions/undo/session-deletion.ts";
 import {
   applyUndo,
   dryRunUndo,
@@ -9,7 +11,6 @@ import {
 } from "../../../actions/undo/undo.ts";
 import type { Raise } from "../../../actions/undo/undo-schedule.ts";
 import { StalePlanError } from "../../../actions/undo/undo-writer.ts";
-import { planWithAncestors } from "../../../actions/undo/with-ancestors.ts";
 import { VERSIONS_NOTE } from "../../../actions/versions-note.ts";
 import { counted, shellWord } from "../../../base/text.ts";
 import { KeeperError } from "../../../client/errors.ts";
@@ -17,12 +18,21 @@ import { trailingSequence } from "../../../protocol/counter-marker.ts";
 import type { HistoryLine, HistoryQuery } from "../../../protocol/history.ts";
 import { PARENT_GONE } from "../../../protocol/history.ts";
 import { parentOf } from "../../../protocol/path.ts";
+import { printableData } from "../../../tools/printable.ts";
 import { CliError, CliExit } from "../../frame/cli-error.ts";
 import { confirm } from "../../frame/confirmation.ts";
 import { stepProgress } from "../../print/step-progress.ts";
+import { jsonLine } from "../../views/view-context.ts";
 import { applyRedactions } from "./apply-redactions.ts";
+import type { CommandChoice } from "./choose-deletion.ts";
 import type { HistoricalContext, HistoricalOptions } from "./historical-context.ts";
+import { notesAboutReach } from "./history-reach.ts";
 import { printLine } from "./line-text.ts";
+
+interface Conflict {
+  readonly path: string;
+  readonly reason: string;
+}
 
 const UNCHANGED = "Nothing was changed";
 /** A plan with more lines of one type is summarized. */
@@ -35,28 +45,44 @@ export async function undo(
   query: HistoryQuery,
   options: HistoricalOptions,
   context: HistoricalContext,
-  choice: UndoChoice = { notes: [] },
+  choice: CommandChoice = { notes: [] },
 ): Promise<void> {
   const { client, console, isJson, signal } = context;
-  const plan = await showPlan(query, choice, isJson || options.dryRun === true, context);
+  const { plan, conflict } = await showPlan(query, choice, isJson || options.dryRun === true, context);
   const { steps, schedule } = plan;
   const { conflict: conflicts, hidden } = plan.counts;
   const raises = new Set([...schedule.early, ...schedule.late].flatMap(({ raise }) => raise ?? []));
   const note = (text: string) => printLine({ type: "note", text }, context);
-  for (const text of [...notesAbout(plan, [...raises]), ...choice.notes]) note(text);
+  const isWholePeriod =
+    query.zxid === undefined && options.from !== undefined && options.deletedBy === undefined;
+  for (const text of [
+    ...notesAbout(plan, [...raises]),
+    ...notesAboutJobs(steps, isWholePeriod),
+    ...choice.notes,
+  ])
+    note(text);
   // An interrupted undo may have left nothing but counters.
   const count = steps.length || raises.size;
-  const finish = (applied: number, text: string, rejection?: string) =>
-    console.out(isJson ? JSON.stringify({ type: "result", applied, conflicts, rejection, text }) : text);
+  const finish = (applied: number, outcome: string, rejection?: string, reverse?: string): void => {
+    const guess = choice.guess && { ...choice.guess, reverse };
+    const reversal = guess?.reverse && `To reverse it, run \`${guess.reverse}\`.`;
+    const text = [outcome, omissionsOf(plan), guess?.text, reversal].filter(Boolean).join(" ");
+    const omitted = { skipped: plan.counts.skipped || undefined, hidden: hidden || undefined };
+    const result = { type: "result", applied, conflicts, ...omitted, rejection, guess, text };
+    console.out(isJson ? jsonLine(result) : printableData(text));
+  };
   if (conflicts > 0 && (count === 0 || !options.partial)) {
     const advice = count > 0 ? " Add --partial to undo the rest." : "";
     throw new CliError(
-      `${UNCHANGED}, because of ${counted(conflicts, "conflict")}.${advice}`,
+      `${UNCHANGED}, because of ${counted(conflicts, "conflict")}.${advice}\n${adviceOn(conflict!, plan, query.path)}`,
       CliExit.failed,
       "CONFLICT",
     );
   }
-  if (count === 0) return finish(0, `There is nothing to undo${hidden > 0 ? " in what you may read" : ""}.`);
+  if (count === 0) {
+    for (const text of await notesAboutReach(query.path, context)) note(text);
+    return finish(0, `There is nothing to undo${hidden > 0 ? " in what you may read" : ""}.`);
+  }
   if (options.dryRun) {
     // The exit code stays 0, because somebody who may only read can list a plan for somebody who may write.
     const { warnings = [], rejection } = client ? await dryRunUndo(client, plan, signal) : {};
@@ -69,7 +95,7 @@ export async function undo(
     return finish(0, text);
   }
   const resume = resumeAdvice(
-    query.zxid === undefined && choice.paths === undefined ? plan.range : undefined,
+    query.zxid === undefined && (choice.paths ?? choice.plan) === undefined ? plan.range : undefined,
   );
   let progress: Awaited<ReturnType<typeof progressOf>> | undefined;
   const done = await applyUndo(client, query.path, plan, {
@@ -78,6 +104,7 @@ export async function undo(
       warnings.forEach(note);
       if (txns.length > 1) note(`This takes ${txns.length} txns. If it is interrupted, ${resume}`);
       if (!options.yes) await confirm(context.prompt, `Make ${counted(count, "change")}?`, UNCHANGED);
+      if (!options.yes) context.onConfirmed?.();
       const isLong =
         txns.length > LINES_MAX || txns.some((txn, at) => Array.isArray(txn) && Array.isArray(txns[at + 1]));
       progress = await progressOf(isLong, steps.length, context);
@@ -94,24 +121,49 @@ export async function undo(
     );
   reportCounters(done.failedRaises, done.applied, context);
   const applied = steps.length || raises.size - done.failedRaises.length;
-  finish(applied, `Undone with ${counted(applied, "change")}.`);
+  // The plan may have restored the missing parents of its subtree.
+  const top = steps.reduce((path, step) => (isWithin(path, step.path) ? step.path : path), query.path);
+  const reverse = done.zxid && `menagerie undo ${done.zxid} ${shellWord(top)}`;
+  finish(applied, `Undone with ${counted(applied, "change")}.`, undefined, reverse);
 }
 
+/** Counts what a plan leaves out, so that a partial undo does not end like a complete one. */
+function omissionsOf({ counts: { conflict, skipped, hidden } }: UndoPlan): string | undefined {
+  const parts = [
+    conflict > 0 && `${counted(conflict, "znode")} with a conflict`,
+    skipped > 0 && counted(skipped, "skipped znode"),
+    hidden > 0 && `${counted(hidden, "subtree")} that you may not read`,
+  ].filter(Boolean);
+  return parts.length === 0 ? undefined : `Left out: ${parts.join(", ")}.`;
+}
+
+/** The next step after a conflict. */
+function adviceOn({ path, reason }: Conflict, { range }: UndoPlan, root: string): string {
+  const [znode, from] = [shellWord(path), range?.from ?? "ZXID"];
+  if (reason.includes("has been changed since"))
+    return `To revert the later changes too, give --from the last good state: menagerie undo --from ${from} ${znode}`;
+  if (reason.includes("created again"))
+    return `To read the old value of a znode whose name is taken, run: menagerie get ${znode} --at ${from}`;
+  return `To see what has happened since, run: menagerie history ${shellWord(root)} -R --from ${from}`;
+}
+
+/** Resolves with the plan and its first conflict. */
 async function showPlan(
   query: HistoryQuery,
-  { paths, revise = (lines) => lines }: UndoChoice,
+  choice: UndoChoice,
   showsAll: boolean,
   context: HistoricalContext,
-): Promise<UndoPlan> {
+): Promise<{ readonly plan: UndoPlan; readonly conflict: Conflict | undefined }> {
   const totals = new Map<string, number>();
   const positions = new Map<string, number>();
   const held: { line: HistoryLine; position: number }[] = [];
   let orphan: string | undefined;
+  let conflict: Conflict | undefined;
   const { client } = context;
-  const all = planWithAncestors(context.sendQuery, query);
-  const lines = paths === undefined ? all : revise(restrictedTo(paths, all));
+  const lines = chosenPlan(context.sendQuery, query, choice);
   const plan = await planUndo(client, client ? applyRedactions(lines, client) : lines, (line) => {
     if (line.type === "range" && query.zxid !== undefined) return;
+    if (line.type === "conflict") conflict ??= line;
     if (line.type === "conflict" && line.reason === PARENT_GONE) orphan ??= line.path;
     totals.set(line.type, (totals.get(line.type) ?? 0) + 1);
     // Deletions have a sample of their own, so that other steps cannot push them out of the preview.
@@ -136,19 +188,11 @@ async function showPlan(
       },
       context,
     );
-  return plan;
+  return { plan, conflict };
 }
 
 function isDeletion(line: HistoryLine): boolean {
   return line.type === "step" && line.op === "delete";
-}
-
-async function* restrictedTo(
-  paths: ReadonlySet<string>,
-  lines: AsyncIterable<HistoryLine>,
-): AsyncIterable<HistoryLine> {
-  for await (const line of lines)
-    if ((line.type !== "step" && line.type !== "conflict") || paths.has(line.path)) yield line;
 }
 
 function* notesAbout({ steps, counters }: UndoPlan, raises: readonly Raise[]): Generator<string> {

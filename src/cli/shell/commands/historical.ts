@@ -1,7 +1,10 @@
-import type { HistoricalArgs } from "../../commands/history/historical-context.ts";
+import type { HistoricalArgs, HistoricalContext } from "../../commands/history/historical-context.ts";
+import { printLine } from "../../commands/history/line-text.ts";
+import { eachMember } from "../../commands/history/other-members.ts";
 import { queryServer } from "../../commands/history/query-server.ts";
 import { runHistorical } from "../../commands/history/run-historical.ts";
 import { type HistoryCommandName, misuse, requireValue } from "../../commands/history/usage.ts";
+import { clockWarning } from "../../session/clock-warning.ts";
 import { LITERAL_ARGS, type ShellCommand } from "../command.ts";
 import { type LongOptionTable, takeLongOptions } from "../parsing/long-options.ts";
 import { OptionError, type OptionRow, type ParsedArgs, parseOptions } from "../parsing/option-parser.ts";
@@ -16,8 +19,22 @@ export function historicalCommand(name: HistoryCommandName): ShellCommand {
     argsMax: Number.POSITIVE_INFINITY,
     run({ args }, { shell, connection, client, paint, isJson, signal }) {
       const { console, prompt, optionsFor } = shell.options;
-      const sendQuery = queryServer(connection, client, optionsFor?.(connection.connectString), signal);
-      const context = { sendQuery, client, prompt, console, paint, isJson, signal };
+      const options = optionsFor?.(connection.connectString);
+      const context: HistoricalContext = {
+        sendQuery: queryServer(connection, client, options, signal),
+        onEachMember: options && eachMember(connection.connectString, options, signal),
+        async warnOfClock() {
+          await client.sync("/");
+          const text = await clockWarning(connection.client, options ?? {});
+          if (text !== undefined) printLine({ type: "note", text: text.replace(/\.$/, "") }, context);
+        },
+        client,
+        prompt,
+        console,
+        paint,
+        isJson,
+        signal,
+      };
       return runHistorical(name, parseHistoricalArgs(name, args), context);
     },
   };
@@ -42,6 +59,7 @@ export function parseHistoricalArgs(name: HistoryCommandName, line: readonly str
     last: last === undefined ? undefined : Number(last),
     yes: has("yes"),
     deletedBy: value("deleted-by"),
+    noGuess: has("no-guess"),
     txn: has("txn"),
     partial: has("partial"),
     dryRun: has("dry-run"),
@@ -60,7 +78,11 @@ function syntaxOf(name: HistoryCommandName): LongOptionTable & { readonly rows: 
     case "diff":
       return { valued: ["from", "to"], rows: [] };
     case "undo":
-      return { valued: ["from", "to", "deleted-by"], flags: ["yes", "txn", "partial", "dry-run"], rows: [] };
+      return {
+        valued: ["from", "to", "deleted-by"],
+        flags: ["yes", "txn", "partial", "dry-run", "no-guess"],
+        rows: [],
+      };
     case "export":
       return { valued: ["at"], rows: [] };
     default:

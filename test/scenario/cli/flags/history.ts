@@ -124,6 +124,12 @@ export default {
       expect((await t.zk.children(t.path)).children.sort()).toEqual(["mine", "moved"]);
       expect(await t.zk.countDescendants(t.path)).toBe(4);
     },
+    async "--no-guess"(t) {
+      for (const name of ["a", "b"]) await t.ok(`create ${t.path}/${name}`);
+      for (const name of ["a", "b"]) await t.ok(`delete ${t.path}/${name}`);
+      const { code } = await t.run(`undo ${t.path} --yes --no-guess`);
+      expect([code, await t.zk.countDescendants(t.path)]).toEqual([1, 0]);
+    },
     async "--txn"(t) {
       await t.zk.create(`${t.path}/a`);
       await t.zk.deleteAll(t.path, { batchSize: 1 });

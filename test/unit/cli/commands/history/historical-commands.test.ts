@@ -37,7 +37,9 @@ const counterOf = (path: string, counter: number) => ({ type: "note", text: "", 
 function scripted(lines: readonly object[], fields: Overrides<HistoricalContext> = {}) {
   const seen = { queries: [] as object[], out: [] as string[], err: [] as string[] };
   const context = historicalContext({
-    async *sendQuery(query: object) {
+    async *sendQuery(query: { path: string }) {
+      // The query for the reach of the history, which follows an empty result, has tests with real servers.
+      if (query.path.endsWith("/~unused")) return;
       seen.queries.push(query);
       for (const line of lines) yield line instanceof Error ? Promise.reject(line) : line;
     },
@@ -191,7 +193,7 @@ describe("the plan of an undo", () => {
     ];
     expect((await run("undo 0x5", {}, lines)).out.slice(10)).toEqual([
       "In all: 101 skipped, 1 hidden. Add --dry-run to list them all.",
-      "There is nothing to undo in what you may read.",
+      "There is nothing to undo in what you may read. Left out: 101 skipped znodes, 1 subtree that you may not read.",
     ]);
     const { out } = await run("undo 0x5", {}, lines, { isJson: true });
     expect(out.map((line) => JSON.parse(line).type)).toEqual([...Array(101).fill("skipped"), "result"]);
@@ -201,7 +203,10 @@ describe("the plan of an undo", () => {
     const { error } = await run("undo 0x5", { partial: true }, [
       { type: "conflict", path: "/a", reason: "changed" },
     ]);
-    expect(error).toMatchObject({ message: "Nothing was changed, because of 1 conflict.", code: "CONFLICT" });
+    expect(error).toMatchObject({
+      message: expect.stringMatching(/^Nothing was changed, because of 1 conflict.\nTo see/),
+      code: "CONFLICT",
+    });
   });
 });
 

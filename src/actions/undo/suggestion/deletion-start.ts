@@ -1,6 +1,6 @@
 // Finds where the deletion of a subtree began. The log does not record intent, so earlier deletions are included as
 // long as that brings back more znodes than it reverts. See "Deletions" in docs/internals/history.md.
-import { parentOf } from "../../protocol/path.ts";
+import { parentOf } from "../../../protocol/path.ts";
 
 /** The longest pause between two deletions of one attempt, and between two attempts. */
 export const PAUSE_MS = { withinAttempt: 15_000, betweenAttempts: 900_000 } as const;

@@ -3,7 +3,7 @@ import {
   consumersOf,
   deletionStart,
   type SubtreeChange,
-} from "../../../../src/actions/undo/deletion-start.ts";
+} from "../../../../../src/actions/undo/suggestion/deletion-start.ts";
 
 const KINDS = { "+": "create", "*": "create", "=": "update", "-": "delete", "~": "reap" } as const;
 const times = (count: number, words: (at: number) => string) =>

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { candidatesOf } from "../../../../src/actions/undo/deletion-candidates.ts";
+import { candidatesOf } from "../../../../../src/actions/undo/suggestion/deletion-candidates.ts";
 
 test.each([
   ["/app/q/entry-0000000001", true],

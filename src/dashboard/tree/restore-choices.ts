@@ -1,0 +1,62 @@
+// Settles which deletion the restore of a deleted znode means. Each call searches again, because the dashboard holds nothing.
+
+import { currentZxid } from "../../actions/operation.ts";
+import { ambiguity, notesAboutList, optionsOf, summaryOf } from "../../actions/undo/deletion-options.ts";
+import type { SendQuery } from "../../actions/undo/last-deletion.ts";
+import { pickedDeletions } from "../../actions/undo/picked-deletions.ts";
+import type { UndoChoice } from "../../actions/undo/session-deletion.ts";
+import { findDeletions, suggestionFor } from "../../actions/undo/subtree-deletion.ts";
+import { sendHistoryQuery } from "../../client/feed/send-history-query.ts";
+import type { Client } from "../../client/index.ts";
+import { CallRejectedError } from "../failure.ts";
+import type { RestoreChoices } from "../shared/api.ts";
+
+/** A visitor's answer to {@link RestoreChoices}. */
+export interface Picks {
+  readonly asOf?: string | undefined;
+  /** Positions in the list of options. */
+  readonly picks?: readonly number[] | undefined;
+}
+
+type Chosen = UndoChoice & { readonly from: string; readonly to: string; readonly time?: string };
+
+export async function* restoreChoices(client: Client, path: string): AsyncIterable<RestoreChoices> {
+  const asOf = await currentZxid(client);
+  const { search, options } = await listOptions(client, path, asOf);
+  yield {
+    asOf,
+    options: options.map(({ deletions, isSuggested }) => ({ ...summaryOf(deletions), isSuggested })),
+    notes: options.length > 0 ? notesAboutList(search, options) : [],
+  };
+}
+
+/** The certain deletion, or those that the visitor has picked. Undefined if the call has no answer. */
+export async function chosenDeletion(
+  client: Client,
+  { path, asOf, picks = [] }: Picks & { readonly path: string },
+): Promise<Chosen | undefined> {
+  if (asOf === undefined) return undefined;
+  const { search, options } = await listOptions(client, path, asOf);
+  if (search.certain !== undefined) return search.certain;
+  if (picks.length === 0 || picks.some((at) => at >= options.length))
+    throw new CallRejectedError("BADARGUMENTS", "Pick at least one of the listed deletions.");
+  const picked = picks.flatMap((at) => options[at]!.deletions);
+  return pickedDeletions((query) => sendHistoryQuery(client, query), search, picked);
+}
+
+/** The deletion for a program that has not asked for the choices. Its next call can name only a whole period. */
+export async function unaskedDeletion(client: Client, path: string): Promise<Chosen> {
+  const sendQuery: SendQuery = (query) => sendHistoryQuery(client, query);
+  const search = await findDeletions(sendQuery, path);
+  if (search.certain !== undefined && search.certain.paths === undefined) return search.certain;
+  const suggestion = await suggestionFor(sendQuery, search);
+  if (suggestion === undefined || suggestion.paths !== undefined) throw ambiguity(search);
+  return { ...suggestion, notes: [...suggestion.notes, "This is a guess among several deletions"] };
+}
+
+async function listOptions(client: Client, path: string, asOf: string) {
+  const sendQuery: SendQuery = (query) => sendHistoryQuery(client, { ...query, to: query.to ?? asOf });
+  const search = await findDeletions(sendQuery, path);
+  const options = search.certain ? [] : optionsOf(search, await suggestionFor(sendQuery, search));
+  return { search, options };
+}

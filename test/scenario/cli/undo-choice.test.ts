@@ -1,0 +1,187 @@
+// What `undo` does when it is not certain, when it refuses, and when it finds nothing.
+import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
+import { type Client, op } from "../../../src/client/index.ts";
+import { zxidText } from "../../../src/protocol/zxid.ts";
+import { WorkerQueue } from "../../../src/recipes/index.ts";
+import { startTestServer, type TestServer } from "../../../src/testing/index.ts";
+import { runMenagerie } from "../../support/cli/run-menagerie.ts";
+import { jsonLines } from "../../support/history/run-command.ts";
+
+let server: TestServer;
+let zk: Client;
+beforeEach(async () => {
+  server = await startTestServer({ settings: { "jute.maxbuffer": "4000000", maxSessionTimeout: "3600000" } });
+  zk = await server.connect({ requestBytesMax: 4_000_000, sessionTimeoutMs: 3_600_000 });
+});
+afterEach(async () => {
+  vi.unstubAllEnvs();
+  await server.close();
+});
+
+/** With answers, the command has a terminal. */
+function run(line: string | readonly string[], answers?: string[], variables = {}) {
+  const args = typeof line === "string" ? line.replace(/^menagerie /, "").split(" ") : line;
+  const prompt = answers && (async () => answers.shift()!);
+  return runMenagerie([...args, "--server", server.connectString], { prompt: async () => prompt, variables });
+}
+const namesIn = async (path: string) => (await zk.children(path)).children.toSorted().join(" ");
+
+describe("two deletions, half an hour apart", () => {
+  beforeEach(async () => {
+    await zk.multi(["/app", "/app/a", "/app/b", "/app/b/x"].map((path) => op.create(path, { data: path })));
+    await run("delete /app/a");
+    await server.advanceClock("30m");
+    await run("delete -R /app/b");
+  });
+
+  test.each([
+    ["", "b"],
+    ["2", "a"],
+    ["1, 2", "a b"],
+  ])("at a terminal, the answer %j restores %s", async (answer, names) => {
+    const { code, out, err } = await run("undo /app", [answer, "y"]);
+    expect(err).toMatch(
+      /1\. \(suggested\) 20.*: session 0x\w+ deleted 2 znodes: \/app\/b, \/app\/b\/x\.\n {2}2\. 20/,
+    );
+    expect([code, await namesIn("/app"), out.includes("guess")]).toEqual([0, names, false]);
+  });
+
+  test.each([[["q"]], [["3"]], [["one"]], [["1", "n"]]])("the answers %j change nothing", async (answers) => {
+    expect([(await run("undo /app", answers)).code, await namesIn("/app")]).toEqual([1, ""]);
+  });
+
+  test("--no-guess prints a working command for each, also at a terminal", async () => {
+    const { code, err } = await run("undo /app --no-guess", []);
+    expect([code, await namesIn("/app")]).toEqual([1, ""]);
+    for (const [, command] of err.matchAll(/`(menagerie undo .*)`/g)) await run(`${command} --yes`);
+    expect(await namesIn("/app")).toBe("a b");
+  });
+
+  test("a guess ends with the others, and with how to reverse it", async () => {
+    const closing = (await run("undo /app --yes", [])).out.trim().split("\n").at(-1)!;
+    expect(closing).toMatch(
+      /^Undone with 2 changes. This was a guess: it chose 1 of 2 deletions, and left out \/app\/a\./,
+    );
+    expect(await namesIn("/app")).toBe("b");
+    await run(`${/`(.*)`/.exec(closing)![1]} --yes`);
+    expect(await namesIn("/app")).toBe("");
+  });
+
+  test("so does its JSON", async () => {
+    const { guess } = jsonLines((await run("undo /app --yes --json")).out).at(-1);
+    expect(guess).toMatchObject({ deletions: 2, chosen: 1, others: [{ znodes: 1, paths: ["/app/a"] }] });
+    for (const command of [guess.reverse, guess.others[0].command]) await run(`${command} --yes`);
+    expect(await namesIn("/app")).toBe("a");
+  });
+
+  test("a picked deletion returns with a parent that was deleted later, and without its siblings", async () => {
+    await run("delete /app");
+    await run("undo /app", ["2", "y"]);
+    expect([await namesIn("/app"), (await zk.getText("/app")).value]).toEqual(["b", "/app"]);
+  });
+});
+
+test.each(["/mail", "/mail/entries"])(
+  "a second undo of %s after --partial does not run finished jobs again",
+  async (path) => {
+    const queue = new WorkerQueue<string>(zk, "/mail", { onError() {} });
+    for (let n = 0; n < 20; n++) await queue.put(`old ${n}`);
+    await run(`delete -R ${path}`);
+    await queue.put("new");
+    expect((await run(`undo ${path} --yes`)).err).toMatch(/Add --partial.*\n.*menagerie get \S+ --at 0x/);
+    expect((await run(`undo ${path} --yes --partial`)).out).toMatch(
+      /Undone with .* Left out: 1 znode with a conflict\.\n$/,
+    );
+    for (const name of (await namesIn("/mail/entries")).split(" ")) {
+      await zk.delete(`/mail/entries/${name}`);
+      await queue
+        .put("later")
+        .then(async () => zk.delete(`/mail/entries/${(await namesIn("/mail/entries")).split(" ").at(-1)}`));
+    }
+    const { code, err } = await run(`undo ${path} --yes --partial`);
+    expect([code, await queue.size(), err]).toEqual([
+      1,
+      0,
+      expect.stringContaining("Some were restored before"),
+    ]);
+  },
+);
+
+test("each refusal after two wrong values names the next step", async () => {
+  await zk.create("/db", { data: "good" });
+  const { mzxid } = await zk.set("/db", "wrong");
+  await zk.set("/db", "worse");
+  expect((await run("undo /db --yes")).err).toMatch(
+    /last good state.*--from.*\n.*reaches back to the beginning/,
+  );
+  const { err } = await run(`undo ${zxidText(mzxid)} --yes`);
+  await run(`${/last good state: (.*)/.exec(err)![1]} --yes`);
+  expect((await zk.getText("/db")).value).toBe("good");
+});
+
+test("the plan of a period says what it does to jobs", async () => {
+  const put = async () => (await zk.createAll("/q/job-", { mode: "persistent-sequential" })).path;
+  const finished = await put();
+  const from = zxidText(zk.lastZxid);
+  await zk.delete(finished);
+  await put();
+  expect((await run(`undo --from ${from} /q --dry-run`)).err).toMatch(
+    /deletes 1 sequential znode, which may be waiting jobs.*\n.*restores 1 .* would run again/,
+  );
+});
+
+test("a copy and a deletion of matches end with what they have left out", async () => {
+  await zk.multi([op.create("/a"), op.create("/a/x"), op.create("/a/lock", { mode: "ephemeral" })]);
+  expect((await run("copy /a /b")).out).toMatch(/Left out: 1 ephemeral znode\n$/);
+  expect((await run("find /a --name * --delete --yes")).out).toMatch(
+    /Deleted 1 znode. Left out: \d matching/,
+  );
+});
+
+describe("a value above the client's limit", () => {
+  const SETTING = "CLIENT_JVMFLAGS=-Djute.maxbuffer=";
+  beforeEach(async () => {
+    for (const path of ["/big", "/big/a", "/big/b"])
+      await zk.create(path, { data: "x".repeat(path === "/big/b" ? 3e6 : 1) });
+  });
+
+  test("stops an undo before its first write, with a setting that works", async () => {
+    await zk.deleteAll("/big");
+    expect((await run("undo /big --dry-run")).err).toMatch(new RegExp(`would be rejected.*${SETTING}`));
+    const { code, err } = await run("undo /big --yes");
+    expect([code, err, await zk.exists("/big")]).toEqual([1, expect.stringContaining(SETTING), null]);
+    await run("undo /big --yes", undefined, { CLIENT_JVMFLAGS: "-Djute.maxbuffer=3000100" });
+    expect(await namesIn("/big")).toBe("a b");
+  });
+
+  test.each(["copy", "move"])("makes %s name that setting", async (command) => {
+    const { err } = await run(`${command} /big /other`);
+    expect([err.includes(SETTING), err.includes("requestBytesMax")]).toEqual([true, false]);
+  });
+});
+
+test.each([
+  ["undo /a --from 1m --yes", true],
+  ["history /a --from 1m", true],
+  ["diff /a --from 0x1 --to 1m", true],
+  ["get /a --at 1m", true],
+  ["history /a --from 2020-01-01", false],
+])("with a server whose clock is ahead, %s warns: %s", async (line, warns) => {
+  await zk.create("/a");
+  await server.advanceClock("30m");
+  expect((await run(line)).err.includes("This machine's clock is")).toBe(warns);
+});
+
+test("in the repeated hour, an undo asks for an offset, and a query names both instants", async () => {
+  vi.stubEnv("TZ", "America/New_York");
+  await zk.create("/a");
+  const undone = await run("undo --from 2020-11-01T01:30 /a --yes");
+  expect([undone.code, undone.err, await namesIn("/a")]).toEqual([
+    1,
+    expect.stringContaining("Add the offset"),
+    "",
+  ]);
+  expect((await run("history /a --from 2020-11-01T01:30")).err).toMatch(
+    /means \S+-04:00\. .* again at \S+-05:00/,
+  );
+});
