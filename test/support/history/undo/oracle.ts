@@ -1,0 +1,104 @@
+// Judges what `undo PATH` has made of a scenario.
+import { createHash } from "node:crypto";
+import { parentOf } from "../../../../src/protocol/path.ts";
+import type { runMenagerie } from "../../cli/run-menagerie.ts";
+import { type Losses, QUEUE, Scenario, type Tree } from "./scenario.ts";
+
+/** What an attempt has done. `refused` means a failure that has changed nothing. */
+export interface Attempt {
+  readonly verdict: "right" | "refused" | "wrong";
+  readonly faults: readonly string[];
+  /** Identifies the exit code and the tree. */
+  readonly digest: string;
+  readonly out: string;
+  readonly err: string;
+}
+
+export interface Round {
+  readonly scenario: Scenario;
+  readonly losses: Losses;
+  /** Runs `undo PATH` with these flags, and judges the tree. */
+  attempt(flags: readonly string[], prompt?: (query: string) => Promise<string>): Promise<Attempt>;
+}
+
+/**
+ * Plays a seed, and calls `undo` once, or twice if the story repeats an undo that was right. It has no rounds if the
+ * mistake has lost nothing.
+ */
+export async function playRounds(
+  seed: number,
+  run: typeof runMenagerie,
+  undo: (round: Round, position: number) => Promise<Attempt>,
+): Promise<Attempt[]> {
+  await using scenario = new Scenario(seed);
+  const { asked, isPartial, isRepeated, ticksBetween } = scenario.story;
+  const roundOf = (losses: Losses): Round => ({
+    scenario,
+    losses,
+    async attempt(flags, prompt) {
+      const before = await scenario.tree();
+      const args = ["undo", asked, ...flags, ...(isPartial ? ["--partial"] : [])];
+      const { code, out, err } = await run([...args, "--server", scenario.server.connectString], {
+        prompt: async () => prompt,
+      });
+      const after = await scenario.tree();
+      const faults = faultsOf(code === 0 ? losses : new Map(), before, after, args.includes("--partial"));
+      const digest = createHash("sha256")
+        .update(JSON.stringify([code, ...after]))
+        .digest("hex")
+        .slice(0, 6);
+      return {
+        verdict: faults.length > 0 ? "wrong" : code === 0 ? "right" : "refused",
+        faults,
+        digest,
+        out,
+        err,
+      };
+    },
+  });
+  const losses = await scenario.play();
+  if ([...losses.values()].every(({ isOptional }) => isOptional)) return [];
+  const first = await undo(roundOf(losses), 0);
+  if (!isRepeated || first.verdict !== "right") return [first];
+  // What has returned must not return again. A job whose name was taken still may.
+  const repaired = await scenario.tree();
+  const rest = [...losses].filter(([path, { values }]) => !values.includes(repaired.get(path)));
+  await scenario.goOn(ticksBetween);
+  return [
+    first,
+    await undo(roundOf(new Map(rest.map(([path, loss]) => [path, { ...loss, isOptional: true }]))), 1),
+  ];
+}
+
+/** A name that a newer znode has taken may stay taken only with --partial. */
+function faultsOf(losses: Losses, before: Tree, after: Tree, isPartial: boolean): string[] {
+  const faults: string[] = [];
+  for (const [path, value] of before) if (after.get(path) !== value) faults.push(`damaged ${path}`);
+  for (const [path, value] of after)
+    if (!before.has(path) && !losses.get(path)?.values.includes(value)) faults.push(`revived ${path}`);
+  for (const [path, { values, isOptional }] of losses)
+    if (!isOptional && !values.includes(after.get(path)) && !(isPartial && before.has(path)))
+      faults.push(`missing ${path}`);
+  return faults;
+}
+
+/** Whether the faults fall under the limits in docs/reference/history.md, because another story has the same log. */
+export function isWithinLimits({ scenario, losses }: Round, faults: readonly string[]): boolean {
+  const { how, target, isOneShell } = scenario.story;
+  // One session made a deliberate deletion and the mistake within seconds, like a recursive delete in several steps.
+  if (isOneShell && scenario.justBefore.some((path) => faults.includes(`revived ${path}`)))
+    return !faults.some((fault) => fault.startsWith("damaged"));
+  const isExcused = (fault: string): boolean => {
+    const [kind, path = ""] = fault.split(" ");
+    // One session removed jobs one by one, and another the rest at once, like a worker before a recursive delete.
+    const isLikeWork =
+      !isOneShell && how === "two attempts" && target !== "backlog" && parentOf(path) === QUEUE;
+    return kind === "missing" && isLikeWork && losses.get(path)!.isFirstAttempt;
+  };
+  return faults.every(isExcused);
+}
+
+/** The stored form of a seed's attempts, such as `right:1a2b3c refused:4d5e6f`. */
+export function outcomeOf(attempts: readonly Attempt[]): string {
+  return attempts.map(({ verdict, digest }) => `${verdict}:${digest}`).join(" ");
+}
