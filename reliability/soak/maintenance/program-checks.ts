@@ -2,7 +2,6 @@
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Examination } from "../../../src/monitor/health/check.ts";
-import { peers } from "../../../test/interop/support/peers.ts";
 import { freePort } from "../../../test/support/free-port.ts";
 import { REPOSITORY } from "../../../test/support/repository/root.ts";
 import { expectSoon, type FeatureCheck, type Site } from "./feature-check.ts";
@@ -17,7 +16,7 @@ const PROVOKED =
 export async function checkProxy({ installation }: Site): Promise<FeatureCheck> {
   const program = join(REPOSITORY, "reliability/soak/maintenance/kazoo-program.py");
   installation.run("kazoo", ["python3", program, installation.proxy.address], {
-    PYTHONPATH: peers().pythonPath,
+    PYTHONPATH: join(REPOSITORY, ".cache/interop/python"),
   });
   return {
     async after() {

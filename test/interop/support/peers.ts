@@ -1,6 +1,5 @@
 import { existsSync, readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { REPOSITORY } from "../../support/repository/root.ts";
 
 /** Where scripts/interop.mjs installed the peers (test/interop/peers/install.mjs writes it). */
 export interface Peers {
@@ -21,7 +20,7 @@ export interface Peers {
   readonly secureC: string;
 }
 
-export { REPOSITORY };
+export const REPOSITORY: string = resolve(import.meta.dirname, "../../..");
 export const PROGRAMS: string = resolve(import.meta.dirname, "../peers");
 
 /** Throws when the peers are not installed: a real client is never skipped. */
