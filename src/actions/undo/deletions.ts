@@ -98,7 +98,8 @@ export async function readDeletions(root: string, lines: AsyncIterable<HistoryLi
 
 /** A second delete of the same znode, or of one below it, begins a new deletion. */
 function continues({ last, paths }: Deletion, change: Delete): boolean {
-  if (change.cause === undefined && pauseMs(last, change) > PAUSE_MS) return false;
+  // If the clock was set back, the length of the pause is unknown.
+  if (change.cause === undefined && Math.abs(pauseMs(last, change)) > PAUSE_MS) return false;
   return !pathAndAncestors(change.path).some((path) => paths.has(path));
 }
 

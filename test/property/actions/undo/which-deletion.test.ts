@@ -25,6 +25,7 @@ const report = ({ scenario }: Round, { faults, out, err }: Attempt): string =>
 describe("a script", () => {
   test.each(seeds(80, 600))("seed %i", async (seed, released) => {
     let isLikeRelease = true;
+    let restoredJobs: [string, string][] = [];
     const attempts = await playRounds(seed, runMenagerie, async (round, position) => {
       const [verdict, digest] = (isLikeRelease && released[position]) || [];
       let attempt = await round.attempt(["--yes", "--no-guess"]);
@@ -44,6 +45,13 @@ describe("a script", () => {
         if (digest !== undefined && !isCorrected) expect(attempt.digest, report(round, attempt)).toBe(digest);
       }
       if (verdict === "right") expect(attempt.verdict, report(round, attempt)).toBe("right");
+      const tree = await round.scenario.tree();
+      const isRerun = ([path, value]: [string, string]) =>
+        attempt.faults.includes(`revived ${path}`) && tree.get(path) === value;
+      expect(restoredJobs.filter(isRerun), report(round, attempt)).toEqual([]);
+      restoredJobs = [...tree].filter(
+        ([path, value]) => path.includes("/job-") && round.losses.get(path)?.values.includes(value),
+      );
       isLikeRelease &&= attempt.digest === digest;
       return attempt;
     });

@@ -19,7 +19,7 @@ async function choose(...phases: Change[][]) {
     const shared = { type: "change", session: `0x${at + 1}`, before: null, after: null } as const;
     const time = new Date(at * 3_600_000).toISOString();
     return changes.map(
-      ([kind, path, fields]): ChangeLine => ({ ...shared, zxid: `${++zxid}`, ...fields, kind, path, time }),
+      ([kind, path, fields]): ChangeLine => ({ ...shared, zxid: `${++zxid}`, time, ...fields, kind, path }),
     );
   });
   const queries: HistoryQuery[] = [];
@@ -67,6 +67,15 @@ test("a widened search still passes over the work of a consumer", async () => {
 
 test("the deletion of the root is certain, however many writes came before it", async () => {
   expect(await choose(CREATION, WRITES, DELETION)).toMatchObject({ isCertain: true });
+});
+
+test("a clock that is set back does not join two deletions of one session", async () => {
+  const { search } = await choose(
+    CREATION,
+    [PARTIAL[0]!],
+    [["delete", "/t/5", { session: "0x2", time: "1969-01-01T00:00:00Z" }]],
+  );
+  expect([search.certain, search.candidates.length]).toEqual([undefined, 2]);
 });
 
 test.each<[string, Change[][]]>([
