@@ -1,6 +1,7 @@
-import { describe, expect, test } from "vitest";
+import { describe, expect, test, vi } from "vitest";
 import { modelOf } from "../../../sim/backup/changing-source.ts";
 import { type BackupArchive, isReadable } from "../../../src/backup/backup-archive.ts";
+import { damaged } from "../../../src/backup/backup-rejected-error.ts";
 import { restoreBackup } from "../../../src/backup/restore-backup.ts";
 import type { BackupPolicy } from "../../../src/backup/take-backup.ts";
 import { decodeTxn, encodeTxn } from "../../../src/protocol/txn.ts";
@@ -124,4 +125,52 @@ test("a time that a running clock has passed twice is rejected with both zxids",
     kind: "out-of-range",
     message: expect.stringContaining(`after ${zxidText(first!.zxid)}, and after ${zxidText(second!.zxid)}`),
   });
+});
+
+test.each([false, true])(
+  "a backup from a slightly slow clock does not hide the txns before it (full: %s)",
+  async (isFull) => {
+    const { archive, time, write, backUp } = await serverWithClock();
+    const right = Array.from({ length: 10 }, write);
+    time.offsetMs = -5 * 60_000;
+    await backUp({ isFull });
+    await backUp();
+    time.offsetMs = 0;
+    write();
+    await backUp();
+    for (const { zxid, timeMs } of right) expect(await zxidAt(archive, timeMs + 1000)).toBe(zxid);
+  },
+);
+
+test("a time is found without reading distant backups, even if clocks differ by seconds", async () => {
+  const { archive, time, write, backUp } = await serverWithClock();
+  write();
+  await backUp();
+  time.offsetMs = -62_000;
+  await backUp({ isFull: true });
+  time.offsetMs = 0;
+  const written = [];
+  for (let series = 0; series < 20; series++) {
+    written.push(write());
+    await backUp({ isFull: true });
+  }
+  const read = vi.spyOn(archive, "read");
+  expect(await zxidAt(archive, written[10]!.timeMs)).toBe(written[10]!.zxid);
+  expect(read.mock.calls.length).toBeLessThan(8);
+});
+
+test("damage in the series before a time does not affect its restore", async () => {
+  const { archive, write, backUp } = await serverWithClock();
+  write();
+  const last = write();
+  const { added, checkpoint } = await backUp({ isFull: true });
+  write();
+  await backUp();
+  const read = archive.read.bind(archive);
+  vi.spyOn(archive, "read").mockImplementation((part, activity) => {
+    if (part.name < added[0]!.name) throw damaged("broken", part.name, "a checksum is wrong");
+    return read(part, activity);
+  });
+  for (const timeMs of [checkpoint.timeMs, checkpoint.timeMs + 1000])
+    expect(await zxidAt(archive, timeMs)).toBe(last.zxid);
 });
