@@ -114,7 +114,8 @@ async function rangeOf(
         throw new InvalidQueryError(`"${zxid}" is not a zxid. To undo what came after a time, use "from"`);
       // A list reports its own gaps, so it may begin at a time for which there is no data.
       const isList = queryType === "changes";
-      const first = await zxidAtTime(archive, point.timeMs, isList && side === "start", heldFor(scope, true));
+      const acceptsGap = isList && side === "start";
+      const first = await zxidAtTime(archive, point.timeMs, acceptsGap, heldFor(scope, true), nowMs);
       // A list changes nothing and shows every time, so it can cover all readings of an ambiguous one.
       const widest = isList ? (side === "start" ? "first" : "last") : undefined;
       const resolved = await resolveClockJumps(archive, { timeMs: point.timeMs, nowMs, first }, widest);

@@ -1,4 +1,5 @@
 import { counterOf, ZXID_ZERO, type Zxid, zxidText } from "../../protocol/zxid.ts";
+import { CLOCK_TOLERANCE_MS } from "../../storage/believed-times.ts";
 import type { LogRecord } from "../../storage/log/log-format.ts";
 import { timeOf } from "../../storage/log/log-format.ts";
 import { HistoryUnavailableError } from "../history-errors.ts";
@@ -92,6 +93,7 @@ export function gapAfter(zxid: Zxid): HistoryUnavailableError {
  * The last zxid before the first txn that is stamped later than `timeMs`.
  *
  * @param held the znodes for which the error names the earliest usable zxid
+ * @param nowMs txns at the beginning of the log that are dated after this time are passed over
  * @throws HistoryUnavailableError if the time falls into a gap. With `acceptsGap`, the result is the zxid before that gap.
  */
 export async function zxidAtTime(
@@ -99,10 +101,13 @@ export async function zxidAtTime(
   timeMs: number,
   acceptsGap = false,
   held: Held = { path: "/", depth: 0 },
+  nowMs = Number.POSITIVE_INFINITY,
 ): Promise<Zxid> {
+  const believed = await firstBelievedRecord(archive, nowMs);
+  const from = believed !== undefined && timeOf(believed) <= timeMs ? believed.zxid : ZXID_ZERO;
   let previous: Zxid | undefined;
-  for await (const segment of archive.segmentsFrom(ZXID_ZERO)) {
-    if (segment.firstTimeMs > timeMs) {
+  for await (const segment of archive.segmentsFrom(from)) {
+    if (segment.first > from && segment.firstTimeMs > timeMs) {
       const zxid = previous ?? ZXID_ZERO;
       if (acceptsGap || (await archive.span({ zxid }, segment.first)).end === segment.first)
         return upToPresent(archive, zxid);
@@ -118,7 +123,7 @@ export async function zxidAtTime(
       );
     }
     for await (const records of segment.timeMsMax > timeMs ? archive.index.read(segment) : []) {
-      const later = records.find((record) => timeOf(record) > timeMs);
+      const later = records.find((record) => record.zxid > from && timeOf(record) > timeMs);
       if (later !== undefined) return upToPresent(archive, later.zxid - 1);
     }
     previous = segment.last;
@@ -128,6 +133,21 @@ export async function zxidAtTime(
   throw new HistoryUnavailableError(
     `No log records when ${zxidText(archive.present)} happened. Give that zxid instead of a time`,
   );
+}
+
+/** If the log begins with txns that a wrong clock has dated in the future, returns the first one after them. */
+async function firstBelievedRecord(archive: Archive, nowMs: number): Promise<LogRecord | undefined> {
+  const latestMs = nowMs + CLOCK_TOLERANCE_MS;
+  let isFirst = true;
+  for await (const segment of archive.segmentsFrom(ZXID_ZERO)) {
+    if (isFirst && segment.firstTimeMs <= latestMs) break;
+    isFirst = false;
+    for await (const records of archive.index.read(segment)) {
+      const record = records.find((each) => timeOf(each) <= latestMs);
+      if (record !== undefined) return record;
+    }
+  }
+  return undefined;
 }
 
 /** The earliest known state from which the log leads to the present. */

@@ -7,10 +7,11 @@ import { HistoryFixture } from "../../../support/history/history-fixture.ts";
 const TIME = new Date(100).toISOString();
 
 describe.each([1, 2, 3, 100])("with %i txns in a log", (size) => {
-  async function rangeOf(times: number[], query: Omit<HistoryQuery, "path">) {
+  async function rangeOf(times: number[], query: Omit<HistoryQuery, "path">, purged = 0) {
     const files = new HistoryFixture();
     const txns = times.map((time, at) => logged(at + 1, createBody(`/n${at}`), undefined, time));
-    for (let at = 0; at < txns.length; at += size) files.log(txns.slice(at, at + size));
+    if (purged > 0) files.snapshot(txns.slice(0, purged + 1));
+    for (let at = purged; at < txns.length; at += size) files.log(txns.slice(at, at + size));
     const nothing = async () => undefined;
     const options = {
       reader: files.reader(),
@@ -32,6 +33,13 @@ describe.each([1, 2, 3, 100])("with %i txns in a log", (size) => {
     [[80, 900, 90, 95], 4],
   ])("among txns at %j, the time 100 is txn %i", async (times, zxid) => {
     expect(await rangeOf(times, { queryType: "state", at: TIME })).toEqual([zxid, zxid]);
+  });
+
+  test("txns from the future at the beginning of the log do not hide the later ones", async () => {
+    const query = { queryType: "state", at: TIME } as const;
+    expect(await rangeOf([1, 2, 9e9, 9e9, 90, 99, 105], query, 2)).toEqual([6, 6]);
+    expect(await rangeOf([1, 2, 9e9, 9e9, 90, 99], query, 2)).toEqual([6, 6]);
+    await expect(rangeOf([1, 2, 9e9, 9e9, 105], query, 2)).rejects.toThrow("is not known");
   });
 
   test("a time that the clock has passed three times is ambiguous, and a list covers all readings", async () => {
