@@ -17,7 +17,7 @@ import type { ServerFiles } from "./set-aside/set-aside.ts";
  * The time of the first log that begins after the oldest snapshot with a log, or undefined if there is none yet. It goes
  * by the names of the files, so it does not notice damage. File times are not used, because copying changes them.
  *
- * @param nowMs if given, logs that are dated in the future are passed over
+ * @param nowMs logs that are dated after this time, or before an earlier log, are passed over
  */
 export async function historyStartMs(
   files: ServerFiles,
@@ -30,9 +30,16 @@ export async function historyStartMs(
   const oldest = snapshotNames(await disk.list(directory.snapDir)).findLast(
     ({ zxid }) => first.zxid <= zxid + 1 || counterOf(first.zxid) === 1,
   );
-  for (const log of logs.filter(({ zxid }) => oldest !== undefined && zxid > oldest.zxid)) {
+  if (oldest === undefined) return undefined;
+  let earlierMs = Number.NEGATIVE_INFINITY;
+  for (const log of logs) {
     const timeMs = await firstTimeMs(files, log);
-    if (timeMs === undefined || timeMs <= nowMs + CLOCK_TOLERANCE_MS) return timeMs;
+    const isWrong =
+      timeMs !== undefined &&
+      (timeMs > nowMs + CLOCK_TOLERANCE_MS || timeMs < earlierMs - CLOCK_TOLERANCE_MS);
+    if (isWrong) continue;
+    if (log.zxid > oldest.zxid) return timeMs;
+    earlierMs = timeMs ?? earlierMs;
   }
   return undefined;
 }

@@ -74,7 +74,7 @@ test.each(WRONG_CLOCKS)("a log that began %s is kept and purged like its neighbo
   };
   expect([await oldestOn(13), await oldestOn(15), await oldestOn(18)]).toEqual([2, 4, 6]);
   const startMs = await historyStartMs(fixture, TODAY_MS + 18 * DAY_MS);
-  expect(startMs).toBeLessThanOrEqual(TODAY_MS + 8 * DAY_MS);
+  expect(startMs).toBe(TODAY_MS + 8 * DAY_MS);
   expect(await oldestOn(19)).toBe(8);
 });
 

@@ -32,7 +32,7 @@ export async function keptReport(
   const hasHistory = older.snapshots + older.logs > 0;
   if (isScript && !hasHistory && !hasReclaimed(forSpace)) return [];
   // A log that cannot be read must not fail a purge that has done its work.
-  const startMs = await historyStartMs(options).catch(() => undefined);
+  const startMs = await historyStartMs(options, options.nowMs).catch(() => undefined);
   const sets = await listSets(options);
   const expendable = sets.filter(isExpendable).length;
   const manual = sets.length - expendable;
