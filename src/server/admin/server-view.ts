@@ -27,6 +27,7 @@ import { hideSecrets } from "../../config/hide-secrets.ts";
 import { ReadPolicy } from "../../core/access/read-policy.ts";
 import type { Rule } from "../../core/access/rules/rule.ts";
 import type { AuthId } from "../../core/auth/auth-scheme.ts";
+import { SUPER_SCHEME } from "../../core/auth/auth-scheme.ts";
 import { isRootUnclaimed } from "../../core/operations/set-initial-acl.ts";
 import type { ServerMachine } from "../../core/pipeline/server-machine.ts";
 import type { TransferResult } from "../../core/zab/transfer/transfer-result.ts";
@@ -328,7 +329,11 @@ export class ServerView implements AdminView {
     this.#context.audit.operator({
       session,
       operation,
-      user: ids.map((id) => accessControl.userName(id)).join(",") || undefined,
+      user:
+        ids
+          .filter(({ scheme }) => scheme !== SUPER_SCHEME)
+          .map((id) => accessControl.userName(id))
+          .join(",") || undefined,
       ip: caller.address,
       result: isSuccess ? "success" : "failure",
       isEncrypted: caller.encryption === undefined ? undefined : true,
