@@ -88,3 +88,28 @@ test.each(["kill", "mute"] as const)(
     expect(cluster.nowOf(3).elapsedMs - sinceMs).toBeLessThanOrEqual(3 * TICK_MS);
   },
 );
+
+test("a member that fails twice to store the log gets a snapshot, and the log after its next absence", () => {
+  const { cluster, learner } = withAbsentMember();
+  const role = cluster.peer(3).role as Leader;
+  const { logInspected } = role;
+  for (let attempt = 0; attempt < 2; attempt++) {
+    vi.spyOn(role, "logInspected").mockImplementationOnce((inspection) => {
+      cluster.hold(3, 1);
+      logInspected.call(role, inspection);
+    });
+    cluster.start(1);
+    cluster.until(() => learner()?.phase === "syncing");
+    expect(learner()!.syncMode).toBe("DIFF");
+    cluster.kill(1);
+    cluster.release();
+  }
+  for (const mode of ["SNAP", "DIFF"]) {
+    cluster.start(1);
+    cluster.until(() => cluster.peer(1).isServing);
+    expect(learner()!.syncMode).toBe(mode);
+    write(cluster, 3, `/${mode}`);
+    cluster.kill(1);
+    write(cluster, 3, ...["a", "b", "c", "d"].map((name) => `/${mode}/${name}`));
+  }
+});
