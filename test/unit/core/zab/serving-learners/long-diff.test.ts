@@ -1,5 +1,6 @@
 import { expect, test, vi } from "vitest";
 import type { Leader } from "../../../../../src/core/zab/leader/leader.ts";
+import { OpCode } from "../../../../../src/protocol/opcode.ts";
 import { zk } from "../../../../support/core/core-client.ts";
 import { override } from "../../../../support/override.ts";
 import { servingCluster, write } from "../../../../support/zab/cluster-fixtures.ts";
@@ -88,6 +89,18 @@ test.each(["kill", "mute"] as const)(
     expect(cluster.nowOf(3).elapsedMs - sinceMs).toBeLessThanOrEqual(3 * TICK_MS);
   },
 );
+
+test("the transfer ends within two ticks if the other follower's disk hangs", () => {
+  const { cluster, learner, link } = duringLongDiff();
+  const client = cluster.connect(3);
+  cluster.slowDisks.add(2);
+  client.request(OpCode.create, zk.createBody("/waiting"));
+  cluster.advance(2 * TICK_MS);
+  expect(learner()?.link).not.toBe(link);
+  cluster.release();
+  cluster.until(() => client.frames.length > 0, TICK_MS);
+  expect(client.reply().err).toBe(0);
+});
 
 test("a member that fails twice to store the log gets a snapshot, and the log after its next absence", () => {
   const { cluster, learner } = withAbsentMember();
