@@ -12,8 +12,8 @@ const BACKLOG_SHARE = 1 / 2;
 const BACKLOG_WINDOW_SHARE = 1 / 8;
 /** The time between two measurements while reads wait. */
 const POLL_MS = 5;
-/** One of this many turns begins with the oldest read. */
-const OLDEST_FIRST_TURNS = 4;
+/** The oldest read goes first after smaller ones have taken all the room this many times in a row. */
+const OVERTAKEN_MAX = 3;
 /** If no read has had room for this long, the pending output belongs to clients that do not read. */
 export const STALL_MS = 1000;
 /** Such a client is closed after this many stalls at the critical level. Nothing else frees the kernel's buffers. */
@@ -54,8 +54,7 @@ export class OutputRoom implements OutputBudget {
   /** What is left of the output that was pending at the last stall: all of it, and the part in backlogs. */
   #stuck = { bytes: 0, backlogBytes: 0 };
   #stalledMs = 0;
-  /** How often there has been room for waiting reads. */
-  #turns = 0;
+  #timesOvertaken = 0;
   #isPolling = false;
   #hasSent = true;
 
@@ -121,25 +120,29 @@ export class OutputRoom implements OutputBudget {
   #poll(): void {
     this.#stalledMs += POLL_MS;
     this.#measure(this.#stalledMs >= STALL_MS);
-    let leftBytes = this.roomBytes;
-    if (leftBytes > 0 || this.#waiters.size === 0) this.#stalledMs = 0;
+    if (this.roomBytes > 0 || this.#waiters.size === 0) this.#stalledMs = 0;
     else if (this.#stalledMs % STALL_MS === 0) this.onExhaustion();
-    if (leftBytes <= 0) return;
-    for (const [connection, { bytes }] of this.#queue()) {
-      this.resume(connection);
-      leftBytes -= bytes;
-      if (leftBytes <= 0) return;
-    }
+    if (this.roomBytes > 0) this.#resumeWithin(this.roomBytes);
   }
 
   /**
    * The smallest read goes first, because a client beside the server would otherwise wait until a slow link has taken
-   * everything that was requested before. At regular turns the oldest one does, or small reads could starve it.
+   * everything that was requested before. The oldest one precedes it only if it would otherwise starve.
    */
-  #queue(): [ConnectionId, Waiter][] {
+  #resumeWithin(roomBytes: number): void {
     const waiters = [...this.#waiters].sort(([, a], [, b]) => a.sinceMs - b.sinceMs);
-    const oldest = waiters.splice(0, ++this.#turns % OLDEST_FIRST_TURNS === 0 ? 1 : 0);
-    return [...oldest, ...waiters.sort(([, a], [, b]) => a.bytes - b.bytes)];
+    const oldest = waiters[0]?.[0];
+    const starved = waiters.splice(0, this.#timesOvertaken++ >= OVERTAKEN_MAX ? 1 : 0);
+    let leftBytes = roomBytes;
+    for (const [connection, { bytes }] of [
+      ...starved,
+      ...waiters.sort(([, a], [, b]) => a.bytes - b.bytes),
+    ]) {
+      if (connection === oldest) this.#timesOvertaken = 0;
+      this.resume(connection);
+      leftBytes -= bytes;
+      if (leftBytes <= 0) return;
+    }
   }
 
   /**

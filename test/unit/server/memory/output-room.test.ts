@@ -84,6 +84,17 @@ test("a small read does not wait behind the large ones that came before it", asy
   expect(served.slice(156, 158)).toEqual([500, 156]);
 });
 
+test("a small read never yields its turn while the large ones make progress", async () => {
+  const { state, clock, served, read } = server(100);
+  for (let id = 0; id < 500; id++) read(id);
+  for (let id = 500; id < 510; id++) {
+    read(id, id, 1 / 32);
+    state.socket -= 1 + 1 / 32;
+    await clock.advance(10);
+    expect(served.slice(-2)).toEqual([id, id - 344]);
+  }
+});
+
 test("a large read is served although smaller ones could take all the room", async () => {
   const { state, clock, served, read } = server(100, 156);
   read(0);
