@@ -139,8 +139,9 @@ export class Operator {
 
   async removeHost(member: ServerProcess): Promise<void> {
     await this.run("member", "remove", String(member.sid));
-    await this.installation.removeHost(member);
+    // As the guide says, the server runs a little longer, so that a proxy can confirm the new members through it.
     await this.settle();
+    await this.installation.removeHost(member);
   }
 
   /** A rollout pauses for 10 seconds after each member. This pause is shorter. */

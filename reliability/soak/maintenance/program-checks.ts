@@ -8,9 +8,9 @@ import { expectSoon, type FeatureCheck, type Site } from "./feature-check.ts";
 
 /** These depend on the load of the machine, and not on the maintenance. */
 const OF_THE_MACHINE = /^(\w+-slow|pause-longer-than-session|MenagerieSlowDisk|MenageriePaused)$/;
-/** The checks of access provoke these: they exceed a limit and a quota, and present a revoked certificate. */
+/** The run provokes these: it changes leaders, exceeds a limit and a quota, and presents a revoked certificate. */
 const PROVOKED =
-  /^(clients-limited|quota-nearly-used|handshakes-failing|Menagerie(ClientsLimited|\w*QuotaAlmostUsed|HandshakesFailing))$/;
+  /^(clients-limited|quota-nearly-used|handshakes-failing|Menagerie(FrequentElections|ClientsLimited|\w*QuotaAlmostUsed|HandshakesFailing))$/;
 
 /** kazoo behind the proxy keeps its session. */
 export async function checkProxy({ installation }: Site): Promise<FeatureCheck> {
@@ -70,6 +70,7 @@ export async function checkHealth({ installation }: Site): Promise<FeatureCheck>
   installation.run("prometheus", [
     "prometheus",
     `--config.file=${config}`,
+    `--storage.tsdb.path=${join(directory, "metrics")}`,
     `--web.listen-address=${address}`,
   ]);
   const query = async (text: string): Promise<{ metric: Record<string, string> }[]> => {

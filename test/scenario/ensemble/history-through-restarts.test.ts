@@ -1,5 +1,7 @@
+import { linkSync, mkdirSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
+import { connect } from "../../../src/client/index.ts";
 import { EnsembleProcesses } from "../../support/ensemble/ensemble.ts";
 
 /** More than the 500 txns that a leader keeps in memory. */
@@ -42,4 +44,38 @@ test("after a rolling restart under writes, every member can undo, and every poi
     await production.asAdmin("restore", backups, "--at", `0x${mzxid.toString(16)}`, "--data-dir", restored);
     expect((await production.asAdmin("get", "/step", "--data-dir", restored)).trim()).toBe(String(step));
   }
+}, 240_000);
+
+test("after a snapshot, the guide's steps undo a deletion from the set-aside files", async () => {
+  await using ensemble = await EnsembleProcesses.create("init");
+  for (const member of ensemble.members) member.configure({ "history.keep": undefined });
+  await ensemble.startAll(2);
+  const { production } = ensemble;
+  const absent = ensemble.member(1);
+  await using client = await connect(absent.address, { tls: absent.tls! });
+  await client.create("/config", { data: "kept" });
+  await client.delete("/config");
+  await client.close();
+  await ensemble.stop(1);
+  await using writer = await connect(ensemble.member(2).address, { tls: absent.tls! });
+  await Promise.all(Array.from({ length: MISSED_WRITES }, () => writer.put("/load", "y")));
+  await ensemble.startMembers(1);
+
+  const scratch = join(production.directory, "scratch");
+  mkdirSync(join(scratch, "version-2"), { recursive: true });
+  for (const name of readdirSync(join(absent.dataDir, "version-2"))) {
+    const plainName = /^dropped\.\w+\.((log|snapshot)\..*)$/.exec(name)?.[1];
+    if (plainName) linkSync(join(absent.dataDir, "version-2", name), join(scratch, "version-2", plainName));
+  }
+  await production.asAdmin(
+    "undo",
+    "/config",
+    "--data-dir",
+    scratch,
+    "--server",
+    ensemble.connectString,
+    "--yes",
+  );
+  await writer.sync();
+  expect(String((await writer.get("/config")).data)).toBe("kept");
 }, 240_000);
