@@ -1,7 +1,7 @@
 import { epochOf } from "../../protocol/zxid.ts";
 import type { ServerBackupContext } from "./backup-context.ts";
 
-/** This many early backups may follow each other at once, which is enough to replace every member in turn. */
+/** This many early backups may follow each other at once. Replacing one host takes about four. */
 const BURST = 10;
 /** Once those are used up, as by a member that restarts in a loop, there is one early backup in this time. */
 const REFILL_MS = 300_000;
@@ -16,6 +16,7 @@ const REFILL_MS = 300_000;
 export class MemberChanges {
   readonly #context: Pick<ServerBackupContext, "view" | "machine" | "ports">;
   #backedUp = "";
+  #backedUpServers = "";
   /** When the whole burst is available again, on the monotonic clock. */
   #refilledAtMs = Number.NEGATIVE_INFINITY;
 
@@ -26,15 +27,27 @@ export class MemberChanges {
   /** Notes that a backup begins, which covers all changes so far. */
   backupBegins(): void {
     this.#backedUp = this.#state();
+    this.#backedUpServers = this.#servers();
   }
 
   /** Returns whether an early backup is due and allowed, and counts it if so. */
   admitsBackup(): boolean {
     const nowMs = this.#context.ports.clock.now().elapsedMs;
+    // A restart adds or removes no server, so this lets any number of hosts be replaced without allowing a flood.
+    if (this.#servers() !== this.#backedUpServers) this.#refilledAtMs = nowMs;
     if (this.#refilledAtMs - nowMs > (BURST - 1) * REFILL_MS || this.#state() === this.#backedUp)
       return false;
     this.#refilledAtMs = Math.max(this.#refilledAtMs, nowMs) + REFILL_MS;
     return true;
+  }
+
+  /** The members without their roles. */
+  #servers(): string {
+    const lines = this.#context.view.quorum()?.membership ?? [];
+    return lines
+      .filter((line) => line.startsWith("server."))
+      .map((line) => line.replace(/:(participant|observer)\b/, ""))
+      .join();
   }
 
   #state(): string {

@@ -43,3 +43,23 @@ test("a member that restarts in a loop causes ten backups, then one every five m
   }
   expect(seconds).toEqual([0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 300, 600, 900]);
 });
+
+test("every step of replacing many hosts gets its backup, but changing roles does not lift the limit", () => {
+  const { quorum, backsUp } = leader();
+  for (let id = 2; id <= 8; id++) {
+    for (const step of [
+      () => quorum.sentSnapshots++,
+      () => quorum.membership.push(`server.${id}=h${id}:1:2:observer`),
+      () => quorum.membership.splice(1, 1, `server.${id}=h${id}:1:2:participant`),
+      () => quorum.membership.shift(),
+    ]) {
+      step();
+      expect(backsUp()).toBe(true);
+    }
+  }
+  const admitted = Array.from({ length: 20 }, (_, at) => {
+    quorum.membership[0] = `server.8=h8:1:2:${at % 2 ? "participant" : "observer"}`;
+    return backsUp();
+  });
+  expect(admitted.filter(Boolean)).toHaveLength(9);
+});
