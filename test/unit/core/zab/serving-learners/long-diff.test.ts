@@ -21,8 +21,9 @@ function withAbsentMember(keepsHistory = true) {
 }
 
 /** The DIFF to server 1 has begun, and does not end on this link. */
-function duringLongDiff() {
+function duringLongDiff(logBytes = 64 * MIB) {
   const { cluster, learner } = withAbsentMember();
+  cluster.disks.logBytes = logBytes;
   const role = cluster.peer(3).role as Leader;
   const { logInspected } = role;
   vi.spyOn(role, "logInspected").mockImplementationOnce((inspection) => {
@@ -89,6 +90,13 @@ test.each(["kill", "mute"] as const)(
     expect(cluster.nowOf(3).elapsedMs - sinceMs).toBeLessThanOrEqual(3 * TICK_MS);
   },
 );
+
+test("a transfer that is faster than a snapshot continues although the quorum needs it", () => {
+  const { cluster, learner, link } = duringLongDiff(1);
+  cluster.mute(2);
+  cluster.advance(3 * TICK_MS);
+  expect(learner()).toMatchObject({ link, phase: "syncing" });
+});
 
 test("the transfer ends within two ticks if the other follower's disk hangs", () => {
   const { cluster, learner, link } = duringLongDiff();
