@@ -14,10 +14,13 @@ const BACKLOG_WINDOW_SHARE = 1 / 8;
 const POLL_MS = 5;
 /** The oldest read goes first after smaller ones have taken all the room this many times in a row. */
 const OVERTAKEN_MAX = 3;
-/** If no read has had room for this long, the pending output belongs to clients that do not read. */
-export const STALL_MS = 1000;
+/**
+ * If no read has had room for this long, the pending output belongs to clients that do not read. A slow link can look
+ * the same, so a small read may wait this long. Late timers lengthen that, and it must stay below a second.
+ */
+export const STALL_MS = 750;
 /** Such a client is closed after this many stalls at the critical level. Nothing else frees the kernel's buffers. */
-export const STUCK_STALLS = 3;
+export const STUCK_STALLS = 4;
 
 /** One measurement of a server. */
 export interface OutputReading {

@@ -1,6 +1,5 @@
 // Large reads wait while the replies of other clients fill the memory.
 import { describe, expect, it } from "vitest";
-import { STALL_MS } from "../../../../../src/server/memory/output-room.ts";
 import { TIMEOUT_MS } from "../../../../support/flow/flow-client.ts";
 import {
   EXPIRY_MS,
@@ -110,9 +109,9 @@ describe.each(ROUTES)("%s", (route) => {
     scene.client.socket.pause();
     scene.client.keepPinging();
     const isOpen = (): boolean => scene.server.gateway.get(scene.connection.id)?.isOpen === true;
-    await scene.clock.advance(3 * STALL_MS);
+    await scene.clock.advance(3000);
     expect(isOpen()).toBe(true);
-    await scene.clock.advance(3 * STALL_MS);
+    await scene.clock.advance(3000);
     expect([isOpen(), scene.hasSession]).toEqual([route === "proxy", true]);
   });
 
