@@ -1,5 +1,7 @@
 import { setFlagsFromString } from "node:v8";
+import { nodeFlags } from "../../config/node-flags.ts";
 import { allowForcedCollections } from "../../server/memory/garbage-collector.ts";
+import { machineMemoryBytes } from "../../server/memory/machine-memory.ts";
 
 const NODE_MAJOR = Number.parseInt(process.versions.node, 10);
 
@@ -30,9 +32,28 @@ export const SERVER_FLAGS: readonly string[] = [
   ...NO_IDLE_SHRINKING,
 ];
 
+/**
+ * V8 shrinks a semi-space of the young generation to 1 MiB while a server is nearly idle, and then only doubles it at a
+ * time. Until it has grown again, a burst of requests causes hundreds of scavenges, and what they promote causes full
+ * collections. With this factor, the first step leads to 32 MiB, or to V8's maximum if that is lower.
+ *
+ * `--min-semi-space-size` has the same effect, but works only on the command line of Node.js.
+ */
+const FAST_REGROWTH = "--semi-space-growth-factor=32";
+/** A server with less memory keeps V8's small steps. `RUNTIME_BYTES` covers a young generation of full size. */
+const FAST_REGROWTH_MEMORY_MIN = 1024 ** 3;
+
+/** The flags of a server with this much memory, without those that the operator has given to Node.js. */
+export function serverFlags(memoryBytes: number, operatorFlags: string): string[] {
+  const given = operatorFlags.replaceAll("_", "-");
+  const isFast = memoryBytes >= FAST_REGROWTH_MEMORY_MIN && !given.includes("semi-space");
+  const isGiven = (flag: string): boolean => given.includes(flag.replace(/^--(no-)?|=.*/g, ""));
+  return [...SERVER_FLAGS, ...(isFast ? [FAST_REGROWTH] : [])].filter((flag) => !isGiven(flag));
+}
+
 /** Sets the flags of a server and lets it collect garbage, for the rest of this process. */
 export function tuneV8(): void {
-  for (const flag of SERVER_FLAGS) setFlagsFromString(flag);
+  for (const flag of serverFlags(machineMemoryBytes(), nodeFlags())) setFlagsFromString(flag);
   allowForcedCollections();
 }
 

@@ -2,10 +2,12 @@ import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { build } from "esbuild";
 import { expect, it } from "vitest";
-import { SERVER_FLAGS } from "../../../../src/cli/process/v8-flags.ts";
+import { SERVER_FLAGS, serverFlags } from "../../../../src/cli/process/v8-flags.ts";
+
+const GIB = 1024 ** 3;
 
 it("this version of V8 accepts the server's flags", () => {
-  const result = spawnSync(process.execPath, [...SERVER_FLAGS, "-e", ""], { encoding: "utf8" });
+  const result = spawnSync(process.execPath, [...serverFlags(GIB, ""), "-e", ""], { encoding: "utf8" });
   expect(result).toMatchObject({ status: 0, stderr: "" });
 });
 
@@ -30,4 +32,45 @@ it("a server keeps the size of its idle heap, from Node.js 26 on", async () => {
 it("a server turns pretenuring off, and keeps V8's default marking", () => {
   expect(SERVER_FLAGS).toContain("--no-allocation-site-pretenuring");
   expect(SERVER_FLAGS.join()).not.toContain("marking");
+});
+
+it.each([
+  [GIB, "", true],
+  [GIB / 2, "", false],
+  [GIB, "--max_semi_space_size=4", false],
+  [GIB, "--max-old-space-size=512", true],
+])(
+  "with %i bytes and the operator's flags '%s', the young generation regrows at once: %s",
+  (bytes, flags, isFast) => {
+    expect(serverFlags(bytes, flags).join().includes("semi-space")).toBe(isFast);
+  },
+);
+
+it("an operator's flag is not overridden", () => {
+  const flags = serverFlags(
+    GIB,
+    "--allocation_site_pretenuring --max-inlined-bytecode-size-cumulative=1",
+  ).join();
+  expect(flags).not.toMatch(/pretenuring|inlined/);
+});
+
+it("set at run time, the flags make the young generation skip its intermediate sizes", () => {
+  const program = `
+    const v8 = require("node:v8");
+    for (const flag of process.argv.slice(1)) v8.setFlagsFromString(flag);
+    const sizes = new Set();
+    const kept = [];
+    for (let at = 0; at < 1e6; at++) {
+      kept.push({ at });
+      if (at % 1000 > 0) continue;
+      const { space_used_size, space_available_size } = v8.getHeapSpaceStatistics().find((each) => each.space_name === "new_space");
+      sizes.add(Math.round((space_used_size + space_available_size) / 2 ** 20));
+    }
+    process.stdout.write([...sizes].join(" "));`;
+  const sizesWith = (bytes: number): string[] =>
+    spawnSync(process.execPath, ["-e", program, "--", ...serverFlags(bytes, "")], {
+      encoding: "utf8",
+    }).stdout.split(" ");
+  expect(sizesWith(GIB / 2)).toContain("8");
+  expect(sizesWith(GIB)).not.toContain("8");
 });
