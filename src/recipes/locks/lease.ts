@@ -9,7 +9,7 @@ import { ERRORS, sharedIdentityError, WARNINGS, warn } from "../shared/report.ts
 import { retry, retryAcrossSessions } from "../shared/retry.ts";
 import { retryWrite, sendWrite, settlesSoon } from "../shared/writes.ts";
 import { childrenIfExists } from "../shared/znode-calls.ts";
-import { doubtedText, obtained, type Participant, recordOf, statusOf } from "./lease-record.ts";
+import { textOf } from "../shared/znode-path.ts";
 import { Lock } from "./lock.ts";
 
 const duration = typed<number>(
@@ -45,6 +45,13 @@ export const MULTI_LEASE = options({
 /** Options for {@link MultiLease}. */
 export interface MultiLeaseOptions extends OptionsOf<typeof MULTI_LEASE> {}
 
+interface HolderRecord {
+  readonly version: number;
+  readonly holder: string;
+  readonly end: string;
+}
+
+const FORMAT_VERSION = 1;
 const HOLDER = "lease_holder";
 /** Reading this many records costs less than another round trip. */
 const FEW_LEASES = 16;
@@ -83,7 +90,7 @@ export class Lease {
     return retryWrite(this.#client, deadline, async () => {
       const hold = await lock.acquire(deadline.options);
       try {
-        return await this.#obtainLocked(hold.znode.stat.ctime, deadline);
+        return await this.#obtainLocked(deadline);
       } finally {
         // The result stands, and the lease could end during an outage, so the release may finish in the background.
         await deadline.until(settlesSoon(this.#client, hold.release())).catch(() => {});
@@ -91,26 +98,18 @@ export class Lease {
     });
   }
 
-  /** @param ensembleMs when the lock was requested, by the ensemble's clock */
-  async #obtainLocked(ensembleMs: number, deadline: Deadline): Promise<number | undefined> {
+  async #obtainLocked(deadline: Deadline): Promise<number | undefined> {
+    const { holder, durationMs } = this.#options;
     const path = childOf(this.path, HOLDER);
     const found = await retry(() => this.#client.get(path, deadline.options), deadline).catch(
       ignoreCode("NONODE"),
     );
-    const participant = participantOf(this.#options);
-    const status = found === undefined ? "free" : statusOf(found, participant);
-    if (found !== undefined && status === "doubtful") {
-      const { version } = found.stat;
-      const note = doubtedText(found, participant.nowMs);
-      await sendWrite(this.#client, deadline, (call) =>
-        this.#client.set(path, note, { version, ...call }),
-      ).catch(ignoreCode("BADVERSION", "NONODE", "NOAUTH"));
-    }
-    if (status === "taken" || status === "doubtful") return undefined;
+    const now = timeOf(this.#options);
+    if (found !== undefined && statusOf(found.data, holder, now) === "taken") return undefined;
     if (found !== undefined) this.#reportTwin(found);
     this.#writtenZxid = undefined;
-    // A caller's own clock need not agree with the ensemble's.
-    const { text, endMs } = obtained(participant, this.#options.wallClock ? participant.nowMs : ensembleMs);
+    const end = new Date(now + durationMs).toISOString().slice(0, 19);
+    const text = `{"version": ${FORMAT_VERSION}, "holder": ${JSON.stringify(holder)}, "end": "${end}"}`;
     try {
       // Both writes are conditional, so if we have lost the lock in the meantime we cannot overwrite a newer holder.
       const { mzxid } = await sendWrite(this.#client, deadline, (call) =>
@@ -123,25 +122,36 @@ export class Lease {
       if (isCode(error, "NODEEXISTS", "BADVERSION", "NONODE")) return undefined;
       throw error;
     }
-    return endMs;
+    return Date.parse(`${end}Z`);
   }
 
   /** Before our first write, a record with our name may be that of this program before a restart. */
   #reportTwin({ data, stat }: GetResult): void {
     const { holder, onWarning } = this.#options;
     if (this.#isTwinReported || this.#writtenZxid === undefined || stat.mzxid === this.#writtenZxid) return;
-    const record = recordOf(data);
-    if (record.holder !== holder || record.doubtedAtMs !== undefined) return;
+    if (recordOf(data).holder !== holder) return;
     this.#isTwinReported = true;
     const error = sharedIdentityError(`the holder ${JSON.stringify(holder)}`, "Both of them get the lease");
     warn(`the lease ${this.path}`, error, { client: this.#client, onWarning });
   }
 }
 
-function participantOf({ holder, durationMs, wallClock = Date.now }: LeaseOptions): Participant {
-  const nowMs = wallClock();
-  number.check(nowMs, "Lease", "what `wallClock` returns");
-  return { holder, durationMs, nowMs };
+function timeOf({ wallClock = Date.now }: LeaseOptions): number {
+  const now = wallClock();
+  number.check(now, "Lease", "what `wallClock` returns");
+  return now;
+}
+
+function recordOf(data: Uint8Array | null): HolderRecord {
+  return JSON.parse(textOf(data)) as HolderRecord;
+}
+
+function statusOf(data: Uint8Array | null, holder: string, now: number): "free" | "ours" | "taken" {
+  const record = recordOf(data);
+  // An unknown format version was written by a newer program that may be using the lease, so treat it as taken.
+  if (record.version !== FORMAT_VERSION) return "taken";
+  if (now < Date.parse(`${record.end}Z`)) return record.holder === holder ? "ours" : "taken";
+  return "free";
 }
 
 /**
@@ -209,11 +219,11 @@ export class MultiLease {
     const paths = used.map((name) => childOf(childOf(this.#path, name), HOLDER));
     const read = () => this.#client.getMany(paths, deadline.options);
     const records = await retryAcrossSessions(this.#client, read, deadline);
-    const participant = participantOf(this.#options);
+    const now = timeOf(this.#options);
     const taken = new Set<string>();
     for (const [at, record] of records.entries()) {
       try {
-        const status = record.isOk ? statusOf(record, participant) : "free";
+        const status = record.isOk ? statusOf(record.data, this.#options.holder, now) : "free";
         if (status === "ours") return [used[at]!];
         if (status === "taken") taken.add(used[at]!);
       } catch {

@@ -159,6 +159,7 @@ export class JobStore {
         awaitedId = before.id;
         continue;
       }
+      if (isSuperseded(before.claims, dueMs, Math.min(stat.mtime, Date.now()))) return "superseded";
       const isLate = isSuperseded(before.claims, dueMs, stat.mtime);
       if (
         isLate ||

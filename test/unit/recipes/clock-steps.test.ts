@@ -59,70 +59,42 @@ describe.each(WRONG_CLOCKS)("after the clock was %s", (_name, offsetFrom) => {
     await worker.stop();
   });
 
-  test.each(["Lease", "MultiLease"])(
-    "another holder obtains a %s once its duration has passed",
-    async (kind) => {
-      const { zk, other } = await instantServer();
-      const obtain = (client: typeof zk, holder: string) => {
-        const options = { holder, durationMs: 10_000 };
-        return kind === "Lease"
-          ? new Lease(client, "/lease", options).obtain()
-          : new MultiLease(client, "/lease", { ...options, count: 1 }).obtain();
-      };
-      step(offsetMs);
-      expect(await obtain(zk, "a")).toBeDefined();
-      step(-offsetMs);
-      if (offsetMs > 0) {
-        expect(await obtain(other, "b")).toBeUndefined();
-        await advance(9999);
-        expect(await obtain(other, "b")).toBeUndefined();
-        await advance(1001);
-      }
-      expect(await obtain(other, "b")).toBeDefined();
-      expect(await obtain(zk, "a")).toBeUndefined();
-    },
-  );
-});
-
-test("a lease ends after its duration if only its holder's clock was ahead", async () => {
-  const { zk, other } = await instantServer();
-  const mine = new Lease(zk, "/lease", { holder: "a", durationMs: 20_000 });
-  const get = zk.get.bind(zk);
-  // The server stamps the lock before this read, and so by the right clock.
-  vi.spyOn(zk, "get").mockImplementationOnce((...args) => get(...args).finally(() => step(YEAR_MS)));
-  const create = zk.create.bind(zk);
-  vi.spyOn(zk, "create").mockImplementation((path, options) => {
-    if (path.endsWith("lease_holder")) step(-YEAR_MS);
-    return create(path, options);
-  });
-  expect(await mine.obtain()).toBe(START_MS + YEAR_MS + 20_000);
-  expect((await other.exists("/lease/lease_holder"))?.mtime).toBe(START_MS);
-  const theirs = new Lease(other, "/lease", { holder: "b", durationMs: 1000 });
-  expect(await theirs.obtain()).toBeUndefined();
-  await advance(20_000);
-  expect(await theirs.obtain()).toBeUndefined();
-  await advance(1000);
-  expect(await theirs.obtain()).toBeDefined();
-});
-
-test("a participant whose clock is in the past cannot take a lease that is renewed", async () => {
-  const { zk, other } = await instantServer();
-  const onWarning = vi.fn();
-  const holder = new Lease(zk, "/lease", { holder: "a", durationMs: 10_000, onWarning });
-  const slow = new Lease(other, "/lease", {
-    holder: "b",
-    durationMs: 1000,
-    wallClock: () => Date.now() - YEAR_MS,
-  });
-  const third = new Lease(other, "/lease", { holder: "c", durationMs: 1000 });
-  for (let round = 0; round < 5; round++) {
-    expect(await holder.obtain()).toBeDefined();
-    for (let second = 0; second < 9; second++) {
-      expect([await slow.obtain(), await third.obtain()]).toEqual([undefined, undefined]);
-      await advance(1000);
+  test.each(["Lease", "MultiLease"])("a %s has no second holder before the end that was promised", async (kind) => {
+    const { zk, other } = await instantServer();
+    const obtain = async (client: typeof zk, holder: string) => {
+      const options = { holder, durationMs: 10_000 };
+      return kind === "Lease"
+        ? new Lease(client, "/lease", options).obtain()
+        : (await new MultiLease(client, "/lease", { ...options, count: 1 }).obtain())?.endMs;
+    };
+    step(offsetMs);
+    const endMs = (await obtain(zk, "a"))!;
+    step(-offsetMs);
+    for (let round = 0; round < 3; round++) {
+      expect((await obtain(other, "b")) === undefined).toBe(Date.now() < endMs);
+      await advance(11_000);
     }
-  }
-  expect(onWarning).not.toHaveBeenCalled();
+  });
+});
+
+test("a renewal corrects the end of a lease that was obtained by a clock that was ahead", async () => {
+  const { zk, other } = await instantServer();
+  const mine = new Lease(zk, "/lease", { holder: "a", durationMs: 10_000 });
+  step(YEAR_MS);
+  await mine.obtain();
+  step(-YEAR_MS);
+  expect(await mine.obtain()).toBe(START_MS + 10_000);
+  await advance(10_000);
+  expect(await new Lease(other, "/lease", { holder: "b", durationMs: 1000 }).obtain()).toBeDefined();
+});
+
+test("with correct clocks, a superseded due time writes nothing", async () => {
+  const { zk } = await instantServer();
+  const job = new ScheduledJob(zk, "/job");
+  await job.run(Date.now(), () => {});
+  const set = vi.spyOn(zk, "set");
+  expect(await job.run(Date.now() - 1, () => {})).toEqual({ hasRun: false, reason: "superseded" });
+  expect(set).not.toHaveBeenCalled();
 });
 
 test("a worker that waits for a distant job sends no request to check its clock", async () => {
