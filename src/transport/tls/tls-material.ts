@@ -130,6 +130,7 @@ export async function tlsMaterialOf(
     ...anchorWarnings(contents, nowMs),
     ...cutOffWarnings(files),
     ...leadWarnings(files),
+    ...skippedListWarnings(files),
   ];
   const negotiation = negotiationOf(settings, prefix, (warning) => warnings.push(warning));
   const key = contents.cert && new X509Certificate(contents.cert).publicKey;
@@ -230,6 +231,20 @@ function leadWarnings({ keyStore, trustStore, crlFile }: TlsFiles): string[] {
       );
   });
   return [...new Set(warnings)];
+}
+
+/** An older list of the same CA may remain, and then nothing else would show that revocations have been lost. */
+function skippedListWarnings({ trustStore, crlFile }: TlsFiles): string[] {
+  const store = crlFile ?? trustStore;
+  const text = (store && pemText(store.bytes)) ?? "";
+  const used = new Set(blockStarts(text).map(({ at }) => at));
+  return [...text.matchAll(/-----BEGIN X509 CRL-----/g)]
+    .filter(({ index }) => !used.has(index))
+    .map(
+      ({ index }) =>
+        `${store!.name} line ${lineCount(text.slice(0, index))} has a revocation list behind a comment mark, so its ` +
+        "revocations do not apply. Remove the mark, or delete the list",
+    );
 }
 
 /** The line end and blank lines after the password belong to the file, not to the password. */

@@ -23,8 +23,9 @@ export function blockStarts(text: string): BlockStart[] {
       // Base64 may contain `//`, so the search for a comment mark leaves out an earlier block on the same line.
       const before = text.slice(afterBlock, at);
       const line = before.slice(Math.max(before.lastIndexOf("\n"), before.lastIndexOf("\r")) + 1);
-      if (!COMMENT_MARK.test(line))
-        starts.push({ at, lead: line.replace(/^-----END [^-]+-----/, ""), endAt: undefined });
+      const isJoined = afterBlock > 0 && line === before;
+      const lead = isJoined ? line.trimStart() : line.replace(/^-----END [^-]+-----/, "");
+      if (!COMMENT_MARK.test(line)) starts.push({ at, lead, endAt: undefined });
     } else if (last !== undefined && last.endAt === undefined) {
       last.endAt = at;
       afterBlock = at + marker.length;

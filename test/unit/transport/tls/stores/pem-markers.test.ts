@@ -6,7 +6,7 @@ import { clientTlsOf } from "../../../../../src/transport/dialling/tls-source.ts
 import { blockStarts } from "../../../../../src/transport/tls/stores/pem-markers.ts";
 import { readStores } from "../../../../../src/transport/tls/stores/read-store.ts";
 import { TestCa } from "../../../../support/security/test-ca.ts";
-import { side } from "../../../../support/security/tls-sides.ts";
+import { crl, side, testCa } from "../../../../support/security/tls-sides.ts";
 
 const [a, b, c] = ["a", "b", "c"].map((name) => new TestCa(name).pem) as [string, string, string];
 const prefixed = (mark: string, pem: string): string => pem.replace(/^(?=.)/gm, mark);
@@ -34,6 +34,7 @@ test.each<[what: string, bundle: string, server: string, client: string, warns?:
   ["only indented blocks", prefixed("    ", a + b), "ab", "ab"],
   ["indentation after the first line", prefixed("  ", a + b).trim(), "ab", "ab"],
   ["joined blocks", a + b.trim() + c, "abc", "abc"],
+  ["blocks that are joined by a space", `${a.trim()} ${b}`, "ab", "ab"],
   ["spaces for line ends", (a + b).replaceAll("\n", " "), "ab", "ab"],
   ["quotation marks", `"${a}${b.trim()}"`, "ab", "b", true],
 ])("a bundle with %s", async (_, bundle, server, client, warns = false) => {
@@ -62,4 +63,13 @@ test("a client ignores a comment line within a block, unless OpenSSL can use wha
   const annotated = b.replace("\n", "\n# a note\n");
   expect(await ofClient(annotated + c, "ca.pem")).toBe("bc");
   expect(await withNamedFiles({ ca: a + annotated })).toEqual({ ca: a + annotated });
+});
+
+test("a server warns of a revocation list behind a comment mark", async () => {
+  const older = testCa.revocationList([]);
+  const settings = { checksCrl: true, crlLocation: "crl" };
+  expect((await side(settings, { crl: older + crl })).lines).toEqual([]);
+  expect((await side(settings, { crl: `# no line end${crl}${older}` })).lines).toEqual([
+    expect.stringContaining("crl line 1 has a revocation list behind a comment mark"),
+  ]);
 });
