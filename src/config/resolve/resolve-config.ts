@@ -4,7 +4,7 @@ import type { ServerSpec } from "../../core/quorum/membership.ts";
 import type { ClientsConfig, Config, ConfigNotice, LogConfig, SessionsConfig } from "../config.ts";
 import { ConfigError, type ConfigProblem, inFile } from "../config-error.ts";
 import { deepFreeze } from "../deep-freeze.ts";
-import { fipsProblems } from "../fips-limits.ts";
+import { checkFipsLimits } from "../fips-limits.ts";
 import { fullPath } from "../full-path.ts";
 import { noticesAboutInactiveOptions } from "../inactive-options.ts";
 import { JVM_TLS_PROPERTIES, readTlsStores } from "../jvm-tls.ts";
@@ -103,7 +103,7 @@ export function resolveConfig(sources: ConfigSources): Config {
   };
   const saslLogins = resolveQuorumSecurity(config, { ...sources, flags: { ...flags, properties } }, reader);
   checkClientTls(config, reader);
-  reader.problems.push(...fipsProblems(config, saslLogins));
+  checkFipsLimits(config, saslLogins, reader);
   const notices = [
     ...reader.notices,
     ...noticesAboutInactiveOptions(config, reader),

@@ -63,11 +63,8 @@ function digestUsersOf(
   warn: Warn,
 ): Map<string, Secret> {
   const { saslSuperPassword, saslPasswordFile } = options;
-  const problem = digestMd5Problem(
-    saslPasswordFile === null ? "java.security.auth.login.config" : "sasl.passwordFile",
-  );
-  if (problem !== undefined && (saslPasswordFile !== null || section?.users.size))
-    throw new ConfigError([problem]);
+  const problem = section?.users.size ? digestMd5Problem("java.security.auth.login.config") : undefined;
+  if (problem !== undefined) throw new ConfigError([problem]);
   const users = new Map<string, Secret>();
   for (const [user, password] of section?.users ?? []) {
     const taken = user === SUPER_USER ? (saslSuperPassword ?? password) : password;

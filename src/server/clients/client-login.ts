@@ -39,8 +39,8 @@ export class ClientLogin implements SaslLogin {
     // The protocol does not name the mechanism, but only GSSAPI starts with a token of this kind.
     if (kerberos !== undefined && (firstToken[0] === GSS_TOKEN_TAG || digestUsers.size === 0))
       return "ticket";
-    // Such a server may run in FIPS mode, where even the hash for an unknown user would throw.
-    if (digestUsers.size === 0 && getFips())
+    // In FIPS mode, even the hash for an unknown user would throw.
+    if (getFips())
       return { respond: () => ({ kind: "rejected", reason: "DIGEST-MD5 is not available in FIPS mode" }) };
     return new DigestMd5Acceptor({
       service: "zookeeper",
@@ -55,7 +55,7 @@ export class ClientLogin implements SaslLogin {
   }
 
   hasPassword(user: string, password: string): boolean {
-    if (this.#login.digestUsers.size === 0) return false;
+    if (getFips()) return false;
     const given = digestSecret(md5, user, CLIENT_REALM, password);
     const secret = this.#login.digestUsers.get(user);
     return secret !== undefined && timingSafeEqual(given, Buffer.from(secret.reveal(), "hex"));

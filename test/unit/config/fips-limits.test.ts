@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { connect } from "../../../src/client/connect.ts";
 import { configFromEntries } from "../../../src/config/load.ts";
+import { CLIENT_REALM } from "../../../src/config/password-file.ts";
 import { ClientLogin } from "../../../src/server/clients/client-login.ts";
 import { nodeRng } from "../../../src/server/node-ports.ts";
 import { runMenagerie } from "../../support/cli/run-menagerie.ts";
@@ -32,15 +33,31 @@ test("the configuration names each setting that needs MD5 or scrypt", () => {
   const { file, load } = inFipsMode();
   const expectRejection = (key: string, entries: Record<string, string>) =>
     expect(() => load(entries)).toThrow(new RegExp(`${key}: .* FIPS mode`));
-  expectRejection("sasl.passwordFile", { "sasl.passwordFile": file });
-  expectRejection("backup.passwordFile", { "backup.to": "/b", "backup.passwordFile": file });
-  load({ "backup.to": "/b" });
+  const warned = (entries: Record<string, string>) =>
+    load(entries).notices.flatMap(({ level, key, message }) =>
+      level === "warn" && message.startsWith(`${key} `) && message.includes("FIPS mode") ? key : [],
+    );
+  expect(warned({ "sasl.passwordFile": file })).toEqual(["sasl.passwordFile"]);
+  expect(warned({ "backup.to": "/b", "backup.passwordFile": file })).toEqual(["backup.passwordFile"]);
+  expect(warned({ "backup.to": "/b" })).toEqual([]);
   writeFileSync(file, `Server { ${DIGEST} user_a="s3cr3t"; };`);
   const jaas = { "java.security.auth.login.config": file };
   expectRejection("java.security.auth.login.config", jaas);
   writeFileSync(file, `QuorumServer { ${DIGEST} user_a="s3cr3t"; };`);
-  const members = { "server.1": "127.0.0.1:1:2", "server.2": "127.0.0.1:3:4" };
+  const members = { "server.1": "127.0.0.1:1:2", "server.2": "127.0.0.1:3:4", initLimit: "10", syncLimit: "5" };
   expectRejection("quorum.auth.enableSasl", { ...jaas, ...members, "quorum.auth.enableSasl": "true" });
+  writeFileSync(file, `QuorumServer { ${DIGEST}; };`);
+  expect(warned({ ...jaas, ...members, "quorum.auth.enableSasl": "true" })).toEqual(["quorum.auth.enableSasl"]);
+});
+
+test("a server with a password file rejects its users without hashing", () => {
+  const { file, load } = inFipsMode(`a:${CLIENT_REALM}:${"0".repeat(32)}\n`);
+  const { auth } = load({ "sasl.passwordFile": file });
+  expect(auth.saslLogin?.digestUsers.size).toBe(1);
+  const login = ClientLogin.of(auth, nodeRng)!;
+  expect(login.hasPassword("a", "s3cr3t")).toBe(false);
+  const exchange = login.begin(new Uint8Array(0));
+  expect(exchange !== "ticket" && exchange.respond(new Uint8Array(0), 0).kind).toBe("rejected");
 });
 
 test.each([DIGEST, KERBEROS])("a server without passwords rejects one without hashing it: %s", (module) => {
