@@ -44,10 +44,17 @@ test("the configuration names each setting that needs MD5 or scrypt", () => {
   const jaas = { "java.security.auth.login.config": file };
   expectRejection("java.security.auth.login.config", jaas);
   writeFileSync(file, `QuorumServer { ${DIGEST} user_a="s3cr3t"; };`);
-  const members = { "server.1": "127.0.0.1:1:2", "server.2": "127.0.0.1:3:4", initLimit: "10", syncLimit: "5" };
+  const members = {
+    "server.1": "127.0.0.1:1:2",
+    "server.2": "127.0.0.1:3:4",
+    initLimit: "10",
+    syncLimit: "5",
+  };
   expectRejection("quorum.auth.enableSasl", { ...jaas, ...members, "quorum.auth.enableSasl": "true" });
   writeFileSync(file, `QuorumServer { ${DIGEST}; };`);
-  expect(warned({ ...jaas, ...members, "quorum.auth.enableSasl": "true" })).toEqual(["quorum.auth.enableSasl"]);
+  expect(warned({ ...jaas, ...members, "quorum.auth.enableSasl": "true" })).toEqual([
+    "quorum.auth.enableSasl",
+  ]);
 });
 
 test("a server with a password file rejects its users without hashing", () => {

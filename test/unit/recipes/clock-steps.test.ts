@@ -59,22 +59,25 @@ describe.each(WRONG_CLOCKS)("after the clock was %s", (_name, offsetFrom) => {
     await worker.stop();
   });
 
-  test.each(["Lease", "MultiLease"])("a %s has no second holder before the end that was promised", async (kind) => {
-    const { zk, other } = await instantServer();
-    const obtain = async (client: typeof zk, holder: string) => {
-      const options = { holder, durationMs: 10_000 };
-      return kind === "Lease"
-        ? new Lease(client, "/lease", options).obtain()
-        : (await new MultiLease(client, "/lease", { ...options, count: 1 }).obtain())?.endMs;
-    };
-    step(offsetMs);
-    const endMs = (await obtain(zk, "a"))!;
-    step(-offsetMs);
-    for (let round = 0; round < 3; round++) {
-      expect((await obtain(other, "b")) === undefined).toBe(Date.now() < endMs);
-      await advance(11_000);
-    }
-  });
+  test.each(["Lease", "MultiLease"])(
+    "a %s has no second holder before the end that was promised",
+    async (kind) => {
+      const { zk, other } = await instantServer();
+      const obtain = async (client: typeof zk, holder: string) => {
+        const options = { holder, durationMs: 10_000 };
+        return kind === "Lease"
+          ? new Lease(client, "/lease", options).obtain()
+          : (await new MultiLease(client, "/lease", { ...options, count: 1 }).obtain())?.endMs;
+      };
+      step(offsetMs);
+      const endMs = (await obtain(zk, "a"))!;
+      step(-offsetMs);
+      for (let round = 0; round < 3; round++) {
+        expect((await obtain(other, "b")) === undefined).toBe(Date.now() < endMs);
+        await advance(11_000);
+      }
+    },
+  );
 });
 
 test("a renewal corrects the end of a lease that was obtained by a clock that was ahead", async () => {
