@@ -66,9 +66,12 @@ export function isAlive(pid: number): boolean {
 /**
  * Whether the process is the server of this configuration. The pid in a stale pid file may have been reused by another
  * program or another server, which must neither block a start nor be stopped.
+ * @param pidFile `ZOOPIDFILE`. A server that was started with the same value counts whatever its configuration is.
  */
-export function isServerOf(configFile: string, pid: number): boolean {
+export function isServerOf(configFile: string, pid: number, pidFile: string | null = null): boolean {
   if (!isZooKeeper(pid)) return false;
+  if (pidFile?.startsWith("/") && procFile(pid, "environ")?.split("\0").includes(`ZOOPIDFILE=${pidFile}`))
+    return true;
   const args =
     procFile(pid, "cmdline")?.split("\0").filter(Boolean) ?? commandLineByPs(pid)?.trim().split(" ");
   return !namesOtherConfiguration(args ?? [], `/proc/${pid}/cwd`, configFile);
@@ -116,7 +119,7 @@ function commandLineByPs(pid: number): string | undefined {
   }
 }
 
-function procFile(pid: number, name: "stat" | "status" | "cmdline"): string | undefined {
+function procFile(pid: number, name: "stat" | "status" | "cmdline" | "environ"): string | undefined {
   try {
     return readFileSync(`/proc/${pid}/${name}`, "utf8");
   } catch {

@@ -30,7 +30,7 @@ export const start: ServerVerb = async ({ environment, output }) => {
   output.out("Starting zookeeper ... ");
   const pidFile = pidFileOf(environment);
   const running = readPid(pidFile);
-  if (running !== undefined && isServerOf(environment.configFile, running)) {
+  if (running !== undefined && isServerOf(environment.configFile, running, environment.pidFile)) {
     output.out(`already running as process ${running}.\n`);
     return 1;
   }
@@ -56,7 +56,7 @@ export const start: ServerVerb = async ({ environment, output }) => {
     const pid = server.pid ?? 0;
     // A simultaneous start may have written the file. Only the server that gets the data directory replaces that pid.
     const rival = readPid(pidFile);
-    if (rival === undefined || !isServerOf(environment.configFile, rival)) writePidIfRoom(pidFile, pid);
+    if (rival === undefined || !isServerOf(environment.configFile, rival, environment.pidFile)) writePidIfRoom(pidFile, pid);
     isUp = await cameUp(server);
     if (isUp && readPid(pidFile) !== pid) writePid(pidFile, pid);
   } catch (error) {

@@ -48,7 +48,7 @@ test.runIf(process.platform === "linux")(
     const child = spawn(
       process.execPath,
       ["-e", "console.log(); process.stdin.resume()", MAIN, "own/zoo.cfg"],
-      { cwd: root },
+      { cwd: root, env: { ZOOPIDFILE: "/run/own.pid" } },
     );
     onTestFinished(() => void child.kill());
     await once(child.stdout, "data");
@@ -56,5 +56,7 @@ test.runIf(process.platform === "linux")(
     expect(ids.length).toBeGreaterThan(1);
     expect(ids.filter((id) => isServerOf(own, id))).toEqual([child.pid]);
     expect(isServerOf(join(root, "other/zoo.cfg"), child.pid!)).toBe(false);
+    const isNamedBy = (pidFile: string) => isServerOf(join(root, "other/zoo.cfg"), child.pid!, pidFile);
+    expect(["/run/own.pid", "/run/other.pid"].map(isNamedBy)).toEqual([true, false]);
   },
 );
