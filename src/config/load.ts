@@ -48,7 +48,8 @@ export function loadSettings(file: string): FileSettings {
   const bytes = readFileOnDisk(file);
   if (bytes === undefined) {
     const advice = "Copy conf/zoo_sample.cfg there and set dataDir, or name another file";
-    throw new ConfigError([{ reason: `Error processing ${file}: ${file} file is missing`, advice }]);
+    const shown = shownPath(file);
+    throw new ConfigError([{ reason: `Error processing ${shown}: ${shown} file is missing`, advice }]);
   }
   return findData(readSettings(file, bytes));
 }

@@ -73,11 +73,15 @@ test.each(TLS_FILES)("the client's option %sFile", async (name) => {
   expect(inspect(error)).not.toContain("s3cr3t");
 });
 
-test("any other message of the program", () => {
+test.each([
+  ["any other message", ["ls", KEY], "(a private key, not shown)"],
+  ["the shell", ["cli", "--server", "zk.invalid", "--client-configuration", BODY, "ls", "/"], "(not shown"],
+  ["a whole configuration", ["check", "dataDir=data\nssl.keyStore.password=s3cr3t"], "(not shown"],
+])("%s of the program", (_, args, replacement) => {
   const program = fileURLToPath(new URL("../../../dist/bin/menagerie.js", import.meta.url));
-  const { stderr } = spawnSync(process.execPath, [program, "ls", KEY], { encoding: "utf8" });
-  expect(stderr).toContain("(a private key, not shown)");
-  expect(stderr).not.toContain("s3cr3t");
+  const { stdout, stderr } = spawnSync(process.execPath, [program, ...args], { encoding: "utf8" });
+  expect(stderr).toContain(replacement);
+  expect(stdout + stderr).not.toContain("s3cr3t");
 });
 
 test.each([

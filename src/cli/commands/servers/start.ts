@@ -56,7 +56,8 @@ export const start: ServerVerb = async ({ environment, output }) => {
     const pid = server.pid ?? 0;
     // A simultaneous start may have written the file. Only the server that gets the data directory replaces that pid.
     const rival = readPid(pidFile);
-    if (rival === undefined || !isServerOf(environment.configFile, rival, environment.pidFile)) writePidIfRoom(pidFile, pid);
+    if (rival === undefined || !isServerOf(environment.configFile, rival, environment.pidFile))
+      writePidIfRoom(pidFile, pid);
     isUp = await cameUp(server);
     if (isUp && readPid(pidFile) !== pid) writePid(pidFile, pid);
   } catch (error) {

@@ -45,7 +45,10 @@ export const stop: ServerVerb = async ({ environment, output }) => {
   // A program that embeds a server, or a renamed executable, is recognised only by its lock on the data directory.
   const holdsData = async (): Promise<boolean> =>
     (await runningServerOf(environment.configFile, respondingHolderOf).catch(() => undefined))?.pid === pid;
-  if (pid === undefined || !(isServerOf(environment.configFile, pid, environment.pidFile) || (await holdsData()))) {
+  if (
+    pid === undefined ||
+    !(isServerOf(environment.configFile, pid, environment.pidFile) || (await holdsData()))
+  ) {
     const reason =
       pid === undefined
         ? "it names no process"

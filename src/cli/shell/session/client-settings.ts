@@ -1,5 +1,6 @@
 import { readFileSync } from "node:fs";
 import { parseWholeUnits } from "../../../base/duration.ts";
+import { shownPath } from "../../../base/shown-path.ts";
 import { parseConnectTarget } from "../../../client/connect-string.ts";
 import type { ConnectOptions, TlsOptions } from "../../../client/options.ts";
 import { CliError, CliExit } from "../../frame/cli-error.ts";
@@ -56,6 +57,6 @@ function readConfiguration(file: string): Uint8Array {
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
     const reason = code === "ENOENT" ? "there is no such file" : `it cannot be read (${code})`;
-    throw new CliError(`Error while processing ${file}: ${reason}`, CliExit.badConfiguration);
+    throw new CliError(`Error while processing ${shownPath(file)}: ${reason}`, CliExit.badConfiguration);
   }
 }
