@@ -41,6 +41,8 @@ export interface ImportSubtreeOptions extends ActionOptions, Omit<ImportOptions,
   readonly onPlanned?: ((change: ImportChange) => Promise<void>) | undefined;
   /** Called after an import that has changed znodes. */
   readonly onApplied?: ((undo: UndoTarget) => void) | undefined;
+  /** Called with the number of znodes that pruning has not deleted, although the source lacks them. */
+  readonly onUnpruned?: ((count: number) => void) | undefined;
   /** Called where the result differs from the export, as early as that is known. */
   readonly onWarning: (text: string) => void;
 }
@@ -106,7 +108,11 @@ export async function importSubtree(
   const hasChecks = checks.length > 0 && (await fitsOneMulti(client, plan.writes, deletions, checks));
   const change = { plan, pruning, isAtomic, raised, checks: hasChecks ? checks : [] };
   await options.onPlanned?.(change);
-  const result = (deleted: number): ImportResult => ({ ...plan.counts, ...(prunes && { deleted }) });
+  const result = (deleted: number): ImportResult => {
+    const kept = Object.values(pruning?.kept ?? {}).reduce((sum, each) => sum + each, 0);
+    options.onUnpruned?.(kept + deletions.length - deleted);
+    return { ...plan.counts, ...(prunes && { deleted }) };
+  };
   if (options.dryRun) return result(deletions.length);
   if (pruning !== undefined) await untilQuiet(pruning, signal);
   if (deletions.length > 0) {

@@ -53,14 +53,22 @@ export async function runImport(
     err(text);
   };
   for (const text of sourceWarnings) onWarning(text);
+  let unpruned = 0;
+  const onUnpruned = (count: number): void => {
+    unpruned = count;
+  };
   const options = { root, existing: overwrite ? "overwrite" : "keep", dryRun, signal, onWarning } as const;
   const counts = await withProgressBar(verb, isJson, (onProgress) =>
-    importSubtree(client, exported, { ...settings, ...options, onProgress }),
+    importSubtree(client, exported, { ...settings, ...options, onProgress, onUnpruned }),
   ).catch((error: unknown) => Promise.reject(rejection(error, done)));
   const { created, updated, unchanged, kept, deleted } = counts;
   const pruned = deleted === undefined ? "" : `${deleted} deleted, `;
   const hint = kept > 0 ? ` (kept: they exist with other data; ${overwriteFlag} overwrites them)` : "";
-  const leftOut = ephemerals > 0 ? `. Left out: ${counted(ephemerals, "ephemeral znode")}` : "";
+  const omissions = [
+    ephemerals > 0 && counted(ephemerals, "ephemeral znode"),
+    unpruned > 0 && `${counted(unpruned, "znode")} that pruning keeps`,
+  ].filter(Boolean);
+  const leftOut = omissions.length > 0 ? `. Left out: ${omissions.join(", ")}` : "";
   out(
     `${dryRun ? `Would ${verb}` : done} to ${root}: ${created} created, ${updated} updated, ${pruned}${unchanged} unchanged, ${kept} kept${hint}${leftOut}`,
   );
