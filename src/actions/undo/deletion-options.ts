@@ -120,14 +120,17 @@ export function notesAboutList(
 }
 
 /** The error with which `undo PATH` leaves the choice to the user. */
-export function ambiguity(search: DeletionSearch): ActionError {
+export function ambiguity(
+  search: DeletionSearch,
+  code: "CONFLICT" | "PASTUNKNOWN" = "CONFLICT",
+): ActionError {
   const options = optionsOf(search);
   const lines = [
     `Nothing was changed, because it is unclear which deletion in ${search.root} you mean.`,
     ...options.map(({ deletions }) => adviceFor(search.root, deletions)),
     ...notesAboutList(search, options).map((text) => `${text}.`),
   ];
-  return new ActionError(lines.join("\n"), "CONFLICT");
+  return new ActionError(lines.join("\n"), code);
 }
 
 function earliestOf(deletions: readonly Deletion[]): Deletion {

@@ -1,19 +1,12 @@
 // Decides whether it is certain which deletion `undo PATH` means. See "Several deletions" in docs/reference/history.md.
 import { counted, shellWord } from "../../base/text.ts";
-import type { ChangeLine, HistoryLine, HistoryQuery } from "../../protocol/history.ts";
 import { pathAndAncestors } from "../../protocol/path.ts";
 import { ActionError, listed } from "../action-error.ts";
-import { type Deletion, type Deletions, pauseMs, readDeletions, zxidBefore } from "./deletions.ts";
+import { type Deletion, type Deletions, pauseMs, zxidBefore } from "./deletions.ts";
 import { lastDeletion, type SendQuery } from "./last-deletion.ts";
 import { markRestoredJobs } from "./restored-jobs.ts";
-import { suggestDeletion } from "./suggestion/suggest-deletion.ts";
-
-/** How many of the subtree's changes are searched. The window grows until its newer half holds the deletion. */
-const WINDOWS = [20_000, 200_000, 1_000_000];
-/** How many changes are searched after the deletion of the root. */
-const LATER_CHANGES_MAX = 100_000;
-/** A deletion that ended this long before the root's may have been a first attempt. */
-const ATTEMPT_MS = 900_000;
+import { ATTEMPT_MS, searchHistory } from "./search-history.ts";
+import { hasPartialDeletion, suggestDeletion } from "./suggestion/suggest-deletion.ts";
 
 /** The period in which a subtree was deleted. */
 export interface SubtreeDeletion {
@@ -56,7 +49,7 @@ export async function findDeletions(sendQuery: SendQuery, root: string): Promise
   const end = await lastDeletion(sendQuery, root).catch((error: unknown) =>
     error instanceof ActionError ? undefined : Promise.reject(error),
   );
-  const { notes, hasUnsearched, ...found } = await search(sendQuery, root, end);
+  const { notes, hasUnsearched, ...found } = await searchHistory(sendQuery, root, end);
   const { all, ofRoot, isDataMissing, recreated } = found;
   const chosen = ofRoot ?? all[0];
   if (chosen === undefined) throw noDeletion(root, notes);
@@ -98,6 +91,15 @@ export async function suggestionFor(
   return { ...suggested, deletions, notes: [...suggested.notes, ...(written.length > 0 ? [omission] : [])] };
 }
 
+/** The code of a refusal that has no suggestion. Scripts expect PASTUNKNOWN if the heuristics see only a consumer's work. */
+export async function refusalCode(
+  sendQuery: SendQuery,
+  { root, all }: DeletionSearch,
+): Promise<"CONFLICT" | "PASTUNKNOWN"> {
+  const isFound = all.some(({ paths }) => paths.has(root)) || (await hasPartialDeletion(sendQuery, root));
+  return isFound ? "CONFLICT" : "PASTUNKNOWN";
+}
+
 function competesWith(ofRoot: Deletion, { last, paths }: Deletion): boolean {
   if (Number(last.zxid) >= Number(ofRoot.last.zxid)) return true;
   return (
@@ -130,49 +132,6 @@ function periodOf(
   };
   const paths = [...chosen.paths].filter(isMissing).map(([path]) => path);
   return { ...period, paths: new Set([...paths, ...(chosen === ofRoot ? pathAndAncestors(root) : [])]) };
-}
-
-/** `hasUnsearched` means that a competing deletion may lie outside the windows. */
-async function search(
-  sendQuery: SendQuery,
-  root: string,
-  end: ChangeLine | undefined,
-): Promise<Deletions & { readonly notes: readonly string[]; readonly hasUnsearched: boolean }> {
-  for (let step = 0; ; step++) {
-    const last = WINDOWS[step]!;
-    const notes = new Set<string>();
-    const earlier: number[] = [];
-    const later: number[] = [];
-    const read = async function* (
-      bounds: Partial<HistoryQuery>,
-      zxids: number[],
-    ): AsyncIterable<HistoryLine> {
-      const query = { queryType: "changes", path: root, depth: -1, dataBytesMax: 0, ...bounds } as const;
-      for await (const line of sendQuery(query)) {
-        if (line.type === "note") notes.add(line.text);
-        if (line.type === "change") zxids.push(Number(line.zxid));
-        yield line;
-      }
-    };
-    const lines = async function* (): AsyncIterable<HistoryLine> {
-      yield* read({ to: end?.zxid, last }, earlier);
-      if (end !== undefined) yield* read({ from: end.zxid, last: LATER_CHANGES_MAX }, later);
-    };
-    const found = await readDeletions(root, lines());
-    const start = (found.ofRoot ?? found.all[0])?.first.zxid;
-    const isFull = earlier.length >= last;
-    const mayBeginEarlier = isFull && Number(start) <= earlier[last >> 1]!;
-    if (mayBeginEarlier && step + 1 < WINDOWS.length) continue;
-    const hasGap = later.length >= LATER_CHANGES_MAX;
-    if (isFull) notes.add(`Deletions up to ${zxidBefore({ zxid: earlier[0]! })} were not searched`);
-    if (hasGap)
-      notes.add(`Deletions between ${end!.zxid} and ${zxidBefore({ zxid: later[0]! })} were not searched`);
-    return {
-      ...found,
-      notes: [...notes],
-      hasUnsearched: hasGap || mayBeginEarlier || (isFull && (end === undefined || end.cause !== undefined)),
-    };
-  }
 }
 
 function noDeletion(root: string, notes: readonly string[]): ActionError {

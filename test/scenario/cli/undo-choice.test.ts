@@ -1,11 +1,14 @@
 // What `undo` does when it is not certain, when it refuses, and when it finds nothing.
-import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
+import { rmSync } from "node:fs";
+import { join } from "node:path";
+import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import { type Client, op } from "../../../src/client/index.ts";
 import { zxidText } from "../../../src/protocol/zxid.ts";
 import { WorkerQueue } from "../../../src/recipes/index.ts";
 import { startTestServer, type TestServer } from "../../../src/testing/index.ts";
 import { runMenagerie } from "../../support/cli/run-menagerie.ts";
 import { jsonLines } from "../../support/history/run-command.ts";
+import { temporaryDirectory } from "../../support/servers/test-server.ts";
 
 let server: TestServer;
 let zk: Client;
@@ -106,6 +109,40 @@ test.each(["/mail", "/mail/entries"])(
     ]);
   },
 );
+
+test("a choice is not certain if an ACL hides changes, one of which may be the mistake", async () => {
+  await zk.addAuth("digest", "owner:s3cr3t");
+  await zk.createAll("/app/old");
+  await zk.create("/app/key", { acl: [{ perms: 31, id: { scheme: "auth", id: "" } }] });
+  await zk.delete("/app/old");
+  await server.advanceClock("30m");
+  await zk.delete("/app/key");
+  const { code, err } = await run("undo /app --no-guess --yes");
+  expect([code, await namesIn("/app"), err.includes("/app/key")]).toEqual([1, "", false]);
+  expect((await run("undo /app --yes")).out).toContain("This was a guess");
+});
+
+test("a script is told PASTUNKNOWN if only a consumer has deleted znodes", async () => {
+  for (const name of ["a", "b", "c"]) {
+    await zk.createAll(`/q/${name}`);
+    await zk.delete(`/q/${name}`);
+    await server.advanceClock("1m");
+  }
+  await zk.create("/q/d");
+  expect(jsonLines((await run("undo /q --yes --json")).err).at(-1).error.code).toBe("PASTUNKNOWN");
+});
+
+test("an import ends with what pruning has kept", async () => {
+  await zk.createAll("/a/x");
+  const directory = temporaryDirectory("undo");
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  const file = join(directory, "a.json");
+  await run(["export", "/a", file]);
+  await zk.multi([op.create("/a/y"), op.create("/a/lock", { mode: "ephemeral" })]);
+  expect((await run(["import", file, "--prune", "--yes"])).out).toMatch(
+    /1 deleted, .* Left out: 1 znode that pruning keeps\n/,
+  );
+});
 
 test("each refusal after two wrong values names the next step", async () => {
   await zk.create("/db", { data: "good" });

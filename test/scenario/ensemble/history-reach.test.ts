@@ -16,8 +16,17 @@ test("a command that finds nothing names a member whose history reaches further"
   await using zk = await connect(addressOf(await ensemble.untilServing()));
   const created = zxidText((await zk.create("/gone")).stat.czxid);
   await zk.delete("/gone");
+  for (const path of ["/half/a", "/half/b"]) await zk.createAll(path);
+  await zk.delete("/half/a");
   await ensemble.start(3);
   await ensemble.untilServing();
+
+  // The history of member 3 begins in the middle of this deletion, so only its end could be undone.
+  await using late = await connect(addressOf(3));
+  await late.deleteAll("/half");
+  expect(
+    await runMenagerie(["undo", "/half", "--yes", "--no-guess", "--server", addressOf(3)]),
+  ).toMatchObject({ code: 1, err: expect.stringContaining("were not searched") });
 
   let further = "";
   for (const line of ["history /gone", `get /gone --at ${created}`, "undo /gone --yes"]) {

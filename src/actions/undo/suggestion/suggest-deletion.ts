@@ -82,6 +82,11 @@ export async function suggestDeletion(
   return { from, to: end.zxid, time, notes: [chosen] };
 }
 
+/** Whether these heuristics find any deletion below a root that was never deleted. */
+export async function hasPartialDeletion(sendQuery: SendQuery, root: string): Promise<boolean> {
+  return (await partialDeletion(sendQuery, root)) !== undefined;
+}
+
 /** The deleted znodes by path, without those created during the deletion, which an undo does not restore. */
 function deletedBy(changes: readonly SubtreeChange[]): Map<string, SubtreeChange> {
   const created = new Set<string>();

@@ -16,6 +16,7 @@ import type { UndoChoice } from "../../../actions/undo/session-deletion.ts";
 import {
   type DeletionSearch,
   findDeletions,
+  refusalCode,
   type Suggestion,
   suggestionFor,
 } from "../../../actions/undo/subtree-deletion.ts";
@@ -53,7 +54,7 @@ export async function chooseDeletion(
   if (noGuess) throw ambiguity(search);
   const suggestion = await suggestionFor(sendQuery, search);
   if (prompt === undefined || yes || isJson) {
-    if (suggestion === undefined) throw ambiguity(search);
+    if (suggestion === undefined) throw ambiguity(search, await refusalCode(sendQuery, search));
     return guessed(search, suggestion);
   }
   const options = optionsOf(search, suggestion);

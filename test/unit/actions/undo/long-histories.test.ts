@@ -1,7 +1,7 @@
 // What `undo PATH` makes of more changes than its first search holds. The property test has only short histories.
 import { expect, test } from "vitest";
 import { findDeletions, suggestionFor } from "../../../../src/actions/undo/subtree-deletion.ts";
-import type { ChangeLine, HistoryQuery } from "../../../../src/protocol/history.ts";
+import type { ChangeLine, HistoryLine, HistoryQuery } from "../../../../src/protocol/history.ts";
 
 type Change = readonly [kind: ChangeLine["kind"], path: string, fields?: object];
 
@@ -23,11 +23,14 @@ async function choose(...phases: Change[][]) {
     );
   });
   const queries: HistoryQuery[] = [];
-  async function* sendQuery(query: HistoryQuery): AsyncIterable<ChangeLine> {
+  async function* sendQuery(query: HistoryQuery): AsyncIterable<HistoryLine> {
     const { from = 0, to = zxid, last = zxid, depth, path } = query;
     queries.push(query);
     const period = lines.slice(Number(from), Number(to));
-    yield* period.filter((line) => depth === -1 || line.path === path).slice(-last);
+    const matches = period.filter((line) => depth === -1 || line.path === path);
+    yield* matches.slice(-last);
+    const dropped = matches.at(-last - 1);
+    yield { type: "range", from: dropped?.zxid ?? `${from}`, ...(dropped && { fromTime: dropped.time }), to: `${to}` };
   }
   const search = await findDeletions(sendQuery, "/t");
   const chosen = search.certain ?? (await suggestionFor(sendQuery, search));
@@ -69,6 +72,16 @@ test("the deletion of the root is certain, however many writes came before it", 
   expect(await choose(CREATION, WRITES, DELETION)).toMatchObject({ isCertain: true });
 });
 
+test.each([
+  [1, 2],
+  [10, 1],
+])("a first attempt is not overlooked behind %i windows of writes", async (windows, candidates) => {
+  const writes = Array<Change[]>(windows).fill(WRITES).flat();
+  const attempt = PARTIAL.map(([kind, path]): Change => [kind, path, { session: "0xa" }]);
+  const { isCertain, search } = await choose(CREATION, attempt.concat(writes, DELETION.slice(2)));
+  expect([isCertain, search.candidates.length]).toEqual([false, candidates]);
+});
+
 test("a clock that is set back does not join two deletions of one session", async () => {
   const { search } = await choose(
     CREATION,
@@ -86,6 +99,38 @@ test.each<[string, Change[][]]>([
   expect([isCertain, search.candidates.length, search.notes]).toEqual([
     false,
     1,
-    [expect.stringContaining("not searched")],
+    [expect.stringContaining("not searched"), expect.stringContaining("name the deleted znode")],
   ]);
+});
+
+// The property test's applications have no markers, and their roots are persistent.
+const EPHEMERAL = { before: { mode: "ephemeral", stat: {} } };
+
+test.each([
+  ["reaped", { session: "0x0", cause: "container" }],
+  ["ephemeral", EPHEMERAL],
+])("the deletion of a root that was %s is not mistaken for an older one", async (_, fields) => {
+  const { from } = await choose(CREATION, DELETION, [["create", "/t"]], [["delete", "/t", fields]]);
+  expect(from).toBe("0x3f");
+});
+
+test("a znode that existed only within a txn is no deletion to undo", async () => {
+  const marker: Change[] = [
+    ["create", "/t/0/attempt", { zxid: "34" }],
+    ["delete", "/t/0/attempt", { zxid: "34", before: { stat: { czxid: "34" } } }],
+  ];
+  expect(await choose(CREATION, PARTIAL, marker)).toMatchObject({
+    isCertain: true,
+    paths: new Set(["/t/29", "/t/28"]),
+  });
+});
+
+test("a deletion is certain if a history that begins with a snapshot reaches 15 minutes further back", async () => {
+  const time = "2030-01-01T01:00:00.000Z";
+  async function* sendQuery({ from }: HistoryQuery): AsyncIterable<HistoryLine> {
+    const change = { zxid: "0x9", time, session: "0x1", before: null, after: null };
+    if (from === undefined) yield { type: "change", kind: "delete", path: "/t", ...change };
+    yield { type: "range", from: "0x5", to: from === "2030-01-01T00:45:00.000Z" ? "0x6" : "0x0" };
+  }
+  expect((await findDeletions(sendQuery, "/t")).certain).toMatchObject({ from: "0x8" });
 });
