@@ -10,6 +10,7 @@ const LISTED_MAX = 20;
 const SIMILAR_MAX = 3;
 /** How many paths describe a deletion. */
 const EXAMPLES = 3;
+const REPEATS_JOB = "A finished job would run again.";
 
 /** One deletion, or several that belong together. */
 export interface DeletionOption {
@@ -86,7 +87,7 @@ export function summaryOf(deletions: readonly Deletion[]): OptionSummary {
   const isRestored = deletions.some(({ hasRestoredJobs }) => hasRestoredJobs);
   const repeatsJobs = isRestored || deletions.some(({ isJobs }) => isJobs);
   const steps = deletions.length > 1 ? ` in ${deletions.length} deletions` : "";
-  const risk = `${isRestored ? " Some were restored before." : ""}${repeatsJobs ? " A finished job would run again." : ""}`;
+  const risk = `${isRestored ? " Some were restored before." : ""}${repeatsJobs ? ` ${REPEATS_JOB}` : ""}`;
   const overlap = deletions.some(({ written }) => written.length > 0) ? " Some were written meanwhile." : "";
   const text = `${time}: ${who} deleted ${counted(paths.length, "znode")}${steps}: ${listed(paths)}.${overlap}${risk}`;
   return { time, who, znodes: paths.length, paths: paths.slice(0, EXAMPLES), repeatsJobs, text };
@@ -100,9 +101,16 @@ export function commandOf(root: string, deletions: readonly Deletion[]): string 
 }
 
 /** A summary with its command, without a full stop. */
-export function adviceFor(root: string, deletions: readonly Deletion[]): string {
-  const what = deletions.length > 1 ? "all changes of that period" : "that";
-  return `${summaryOf(deletions).text} To undo ${what}, run \`${commandOf(root, deletions)}\``;
+export function adviceFor({ root, all }: DeletionSearch, deletions: readonly Deletion[]): string {
+  const { text, repeatsJobs } = summaryOf(deletions);
+  const isRun = deletions.length > 1;
+  // The command of a run also reverts what other sessions have done in its period.
+  const [from, to] = [Number(earliestOf(deletions).first.zxid), Number(deletions[0]!.last.zxid)];
+  const hasJobInPeriod = ({ isJobs, paths }: Deletion): boolean =>
+    isJobs && [...paths.values()].some((zxid) => zxid >= from && zxid <= to);
+  const risk = isRun && !repeatsJobs && all.some(hasJobInPeriod) ? ` ${REPEATS_JOB}` : "";
+  const what = isRun ? "all changes of that period" : "that";
+  return `${text}${risk} To undo ${what}, run \`${commandOf(root, deletions)}\``;
 }
 
 /** What a list of options leaves out, as sentences without a full stop. */
@@ -127,7 +135,7 @@ export function ambiguity(
   const options = optionsOf(search);
   const lines = [
     `Nothing was changed, because it is unclear which deletion in ${search.root} you mean.`,
-    ...options.map(({ deletions }) => adviceFor(search.root, deletions)),
+    ...options.map(({ deletions }) => adviceFor(search, deletions)),
     ...notesAboutList(search, options).map((text) => `${text}.`),
   ];
   return new ActionError(lines.join("\n"), code);

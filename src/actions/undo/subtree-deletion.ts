@@ -2,7 +2,7 @@
 import { counted, shellWord } from "../../base/text.ts";
 import { pathAndAncestors } from "../../protocol/path.ts";
 import { ActionError, listed } from "../action-error.ts";
-import { type Deletion, type Deletions, pauseMs, zxidBefore } from "./deletions.ts";
+import { type Deletion, type Deletions, jobOf, pauseMs, zxidBefore } from "./deletions.ts";
 import { lastDeletion, type SendQuery } from "./last-deletion.ts";
 import { markRestoredJobs } from "./restored-jobs.ts";
 import { ATTEMPT_MS, searchHistory } from "./search-history.ts";
@@ -69,7 +69,9 @@ export async function findDeletions(sendQuery: SendQuery, root: string): Promise
     !chosen.isJobs &&
     // The period before the write may have been a deliberate deletion, and its state would be outdated.
     chosen.written.length === 0 &&
-    others.every(({ isJobs, first }) => outranksJobs && isJobs && first.session !== chosen.first.session);
+    others.every(
+      (each) => outranksJobs && hasFinishedJobs(root, each) && each.first.session !== chosen.first.session,
+    );
   const certain = isCertain ? periodOf(root, chosen, others, found, notes) : undefined;
   return { root, certain, candidates, all, ofRoot: isOfRoot ? ofRoot : undefined, notes };
 }
@@ -98,6 +100,11 @@ export async function refusalCode(
 ): Promise<"CONFLICT" | "PASTUNKNOWN"> {
   const isFound = all.some(({ paths }) => paths.has(root)) || (await hasPartialDeletion(sendQuery, root));
   return isFound ? "CONFLICT" : "PASTUNKNOWN";
+}
+
+/** A deletion that has removed only some children of a job has not finished it, and may have been a first attempt. */
+function hasFinishedJobs(root: string, { isJobs, paths }: Deletion): boolean {
+  return isJobs && [...paths.keys()].every((path) => paths.has(jobOf(root, path) ?? path));
 }
 
 function competesWith(ofRoot: Deletion, { last, paths }: Deletion): boolean {

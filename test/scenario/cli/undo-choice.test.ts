@@ -38,7 +38,7 @@ describe("two deletions, half an hour apart", () => {
   });
 
   test.each([
-    ["", "b"],
+    ["1", "b"],
     ["2", "a"],
     ["1, 2", "a b"],
   ])("at a terminal, the answer %j restores %s", async (answer, names) => {
@@ -49,9 +49,12 @@ describe("two deletions, half an hour apart", () => {
     expect([code, await namesIn("/app"), out.includes("guess")]).toEqual([0, names, false]);
   });
 
-  test.each([[["q"]], [["3"]], [["one"]], [["1", "n"]]])("the answers %j change nothing", async (answers) => {
-    expect([(await run("undo /app", answers)).code, await namesIn("/app")]).toEqual([1, ""]);
-  });
+  test.each([[["q"]], [["", "y"]], [["3"]], [["one"]], [["1", "n"]]])(
+    "the answers %j change nothing",
+    async (answers) => {
+      expect([(await run("undo /app", answers)).code, await namesIn("/app")]).toEqual([1, ""]);
+    },
+  );
 
   test("--no-guess prints a working command for each, also at a terminal", async () => {
     const { code, err } = await run("undo /app --no-guess", []);
@@ -120,6 +123,33 @@ test("a choice is not certain if an ACL hides changes, one of which may be the m
   const { code, err } = await run("undo /app --no-guess --yes");
   expect([code, await namesIn("/app"), err.includes("/app/key")]).toEqual([1, "", false]);
   expect((await run("undo /app --yes")).out).toContain("This was a guess");
+});
+
+test("the command for a loop warns of the jobs that were finished in its period", async () => {
+  const worker = await server.connect();
+  for (let n = 0; n < 4; n++) await zk.createAll("/app/job-", { mode: "persistent-sequential" });
+  for (const name of ["a", "b"]) await zk.create(`/app/${name}`);
+  await worker.delete("/app/job-0000000001");
+  await zk.create("/app/started");
+  await run("delete /app/a");
+  await worker.delete("/app/job-0000000002");
+  await run("delete /app/b");
+  await worker.delete("/app/job-0000000003");
+  const { err } = await run("undo /app --no-guess");
+  const periods = err.split("\n").filter((line) => line.includes("all changes of that period"));
+  expect(periods.length).toBeGreaterThan(0);
+  for (const line of periods) expect(line).toContain("A finished job would run again");
+});
+
+test("a first attempt that has removed only a job's child is not taken for a finished job", async () => {
+  await zk.create("/app", { data: "settings" });
+  const { path } = await zk.create("/app/job-", { mode: "persistent-sequential" });
+  await zk.create(`${path}/input`);
+  await zk.delete(`${path}/input`);
+  await run("delete -R /app");
+  expect((await run("undo /app --no-guess --yes")).code).toBe(1);
+  await run("undo /app --yes");
+  expect(await namesIn(path)).toBe("input");
 });
 
 test("a script is told PASTUNKNOWN if only a consumer has deleted znodes", async () => {

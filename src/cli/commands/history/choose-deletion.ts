@@ -73,10 +73,9 @@ export async function chooseDeletion(
 }
 
 async function pick(options: readonly DeletionOption[], prompt: Prompt): Promise<DeletionOption[]> {
-  const suggested = options.findIndex(({ isSuggested }) => isSuggested) + 1;
-  const question = `Which do you want to undo? Type one or more numbers, or q to quit${suggested > 0 ? ` [${suggested}]` : ""}: `;
-  const answer = (await prompt(question)).trim() || (suggested > 0 ? String(suggested) : "q");
-  if (/^(q|quit|n|no)$/i.test(answer)) throw new CliError("Nothing was changed.");
+  const answer = (await prompt("Which do you want to undo? Type one or more numbers, or q to quit: ")).trim();
+  // Ctrl-C and the end of the input arrive as an empty answer, so the suggestion cannot be the default.
+  if (/^(q|quit|n|no|)$/i.test(answer)) throw new CliError("Nothing was changed.");
   return answer.split(/[\s,]+/).map((word) => {
     const option = /^\d+$/.test(word) ? options[Number(word) - 1] : undefined;
     if (option !== undefined) return option;
@@ -100,7 +99,7 @@ function guessed(search: DeletionSearch, suggestion: Suggestion): Suggestion & C
   const unlisted = rest.length - shown.length;
   const notes = [
     ...suggestion.notes,
-    ...shown.map((each) => `It leaves out the deletion at ${adviceFor(root, [each])}`),
+    ...shown.map((each) => `It leaves out the deletion at ${adviceFor(search, [each])}`),
     ...(unlisted > 0 ? [`It leaves out ${counted(unlisted, "more deletion")}`] : []),
     ...search.notes,
   ];

@@ -30,7 +30,12 @@ async function choose(...phases: Change[][]) {
     const matches = period.filter((line) => depth === -1 || line.path === path);
     yield* matches.slice(-last);
     const dropped = matches.at(-last - 1);
-    yield { type: "range", from: dropped?.zxid ?? `${from}`, ...(dropped && { fromTime: dropped.time }), to: `${to}` };
+    yield {
+      type: "range",
+      from: dropped?.zxid ?? `${from}`,
+      ...(dropped && { fromTime: dropped.time }),
+      to: `${to}`,
+    };
   }
   const search = await findDeletions(sendQuery, "/t");
   const chosen = search.certain ?? (await suggestionFor(sendQuery, search));
