@@ -18,6 +18,8 @@ export interface SubtreeDeletion {
   readonly notes: readonly string[];
   /** The znodes to restore, unless they are all that the period has changed. */
   readonly paths?: ReadonlySet<string>;
+  /** How many deleted znodes it leaves out, because it takes them for finished jobs. */
+  readonly finishedJobs?: number;
 }
 
 /** The deletions that `undo PATH` may mean. */
@@ -130,7 +132,13 @@ function periodOf(
       : `${root} still exists. The plan restores the znodes below it that were deleted from ${first.time} to ${last.time}, as they were at ${from}, and changes no others`,
   ];
   if (jobs.length > 0) notes.push(`It leaves out ${counted(jobs.length, "finished job")}: ${listed(jobs)}`);
-  const period = { from, to: last.zxid, time: first.time, notes: [...notes, ...searchNotes] };
+  const period = {
+    from,
+    to: last.zxid,
+    time: first.time,
+    notes: [...notes, ...searchNotes],
+    finishedJobs: jobs.length,
+  };
   if (chosen === ofRoot && jobs.length === 0) return period;
   // The plan would overwrite a znode that was created again before the deletion ended.
   const isMissing = ([path, zxid]: [string, number]): boolean => {

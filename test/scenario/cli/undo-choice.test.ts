@@ -152,6 +152,13 @@ test("a first attempt that has removed only a job's child is not taken for a fin
   expect(await namesIn(path)).toBe("input");
 });
 
+test("a certain undo ends with the finished jobs that it has left out", async () => {
+  await zk.createAll("/app/db", { data: "settings" });
+  await zk.delete((await zk.create("/app/job-", { mode: "persistent-sequential" })).path);
+  await run("delete -R /app");
+  expect((await run("undo /app --no-guess --yes")).out).toMatch(/2 changes\. Left out: 1 finished job\.\n$/);
+});
+
 test("a script is told PASTUNKNOWN if only a consumer has deleted znodes", async () => {
   for (const name of ["a", "b", "c"]) {
     await zk.createAll(`/q/${name}`);

@@ -40,6 +40,7 @@ export interface Guess {
 
 export interface CommandChoice extends UndoChoice {
   readonly guess?: Guess;
+  readonly finishedJobs?: number;
 }
 
 /** @throws ActionError if there is no deletion, or if the choice is uncertain and nobody makes it */

@@ -66,7 +66,7 @@ export async function undo(
   const finish = (applied: number, outcome: string, rejection?: string, reverse?: string): void => {
     const guess = choice.guess && { ...choice.guess, reverse };
     const reversal = guess?.reverse && `To reverse it, run \`${guess.reverse}\`.`;
-    const text = [outcome, omissionsOf(plan), guess?.text, reversal].filter(Boolean).join(" ");
+    const text = [outcome, omissionsOf(plan, choice), guess?.text, reversal].filter(Boolean).join(" ");
     const omitted = { skipped: plan.counts.skipped || undefined, hidden: hidden || undefined };
     const result = { type: "result", applied, conflicts, ...omitted, rejection, guess, text };
     console.out(isJson ? jsonLine(result) : printableData(text));
@@ -128,11 +128,15 @@ export async function undo(
 }
 
 /** Counts what a plan leaves out, so that a partial undo does not end like a complete one. */
-function omissionsOf({ counts: { conflict, skipped, hidden } }: UndoPlan): string | undefined {
+function omissionsOf(
+  { counts: { conflict, skipped, hidden } }: UndoPlan,
+  { finishedJobs = 0 }: CommandChoice,
+): string | undefined {
   const parts = [
     conflict > 0 && `${counted(conflict, "znode")} with a conflict`,
     skipped > 0 && counted(skipped, "skipped znode"),
     hidden > 0 && `${counted(hidden, "subtree")} that you may not read`,
+    finishedJobs > 0 && counted(finishedJobs, "finished job"),
   ].filter(Boolean);
   return parts.length === 0 ? undefined : `Left out: ${parts.join(", ")}.`;
 }
