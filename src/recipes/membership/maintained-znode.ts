@@ -42,7 +42,7 @@ export class MaintainedZnode implements ZnodeUser {
   }
 
   /** Whether the recipe was closed, and has left its znode. */
-  get isLeft(): boolean {
+  get isLeftInPlace(): boolean {
     return this.lifecycle.state === "closed" && this.#znode !== undefined;
   }
 
@@ -67,9 +67,13 @@ export class MaintainedZnode implements ZnodeUser {
     return this.options.mode === "ephemeral" && !isSession(this.#client, stat.ephemeralOwner);
   }
 
-  /** Returns whether a run would wait for this znode. That wait is then not reported, because the caller knows of it. */
-  waitsSilentlyFor(stat: Stat): boolean {
+  /** Keeps the next run from reporting this znode to `onWarning`, because the program already knows of the wait. */
+  suppressWarningAbout(stat: Stat): void {
     this.reportedZxid = stat.czxid;
+  }
+
+  /** Whether a run would wait until this znode is gone. */
+  wouldWaitFor(stat: Stat): boolean {
     return this.isForeign(stat) && this.options.onForeign === "wait";
   }
 
@@ -82,7 +86,9 @@ export class MaintainedZnode implements ZnodeUser {
     this.firstForeignZxid = undefined;
     const stopWatching = this.wakeup.notifyOnEnd(this.#client);
     const stopListening = this.#client.on("state", (state) =>
-      state === "expired" && options.mode === "ephemeral" ? owner.forget(owner.znode) : owner.doubt(),
+      state === "expired" && options.mode === "ephemeral"
+        ? owner.forget(owner.znode)
+        : owner.markUnconfirmed(),
     );
     // Until the znode has existed, a denial is the result of `start`.
     const isFinal = (): boolean => !this.hasExisted;

@@ -120,7 +120,7 @@ export class PathOwner {
   }
 
   /** Records that the watch may miss a change. */
-  doubt(): void {
+  markUnconfirmed(): void {
     if (this.#state === "present") this.#enter("unconfirmed");
   }
 
@@ -135,7 +135,7 @@ export class PathOwner {
     return inTurn(this.#client, this.#path, deadline, async () => {
       invariant(this.#users.includes(user), "only a user ensures the znode");
       for (;;) {
-        this.doubt();
+        this.markUnconfirmed();
         const stat = await readStat(this.#client, this.#path, deadline, user.wakeup);
         if (stat === null || user.isForeign(stat)) {
           this.#enter(stat === null ? "absent" : "foreign");
@@ -155,7 +155,7 @@ export class PathOwner {
     this.#unwritten.delete(user);
     if (users.length === 0) {
       OWNERS[this.#mode].delete(this.#client, this.#path);
-      this.doubt();
+      this.markUnconfirmed();
       // An ephemeral znode stays with the objects that maintain it as such.
       const heir = OWNERS.ephemeral.get(this.#client, this.#path);
       if (heir !== undefined && this.#last?.stat.ephemeralOwner?.isZero() === false) {

@@ -44,7 +44,7 @@ export class PersistentNode implements AsyncDisposable {
   readonly #znode: MaintainedZnode;
   readonly #work: Work;
   readonly #isPersistent: boolean;
-  #hasGivenUp = false;
+  #wasStartCancelled = false;
   /** The deadlines of the pending calls of `created` and `setData`. */
   readonly #pendingCalls = new Set<Deadline>();
   /** The pending updates of a znode that outlasts `close`. */
@@ -71,14 +71,14 @@ export class PersistentNode implements AsyncDisposable {
     const deadline = startDeadline(`creating ${this.path}`, options, "PersistentNode.start");
     this.#znode.isDataInitial = true;
     try {
-      const hasResumed = this.#hasGivenUp && this.#lifecycle.state === "running";
+      const hasResumed = this.#wasStartCancelled && this.#lifecycle.state === "running";
       await (hasResumed ? this.created(options) : this[OPEN](deadline));
       return this;
     } catch (error) {
       if (error instanceof DeadlineError || error instanceof AbortedError) {
-        this.#hasGivenUp = true;
+        this.#wasStartCancelled = true;
         if ([...this.#pendingCalls].some(isActive)) this.#resume();
-        else this.#resumeBehindOwner().catch(() => {});
+        else this.#resumeIfForeign().catch(() => {});
       }
       throw error;
     }
@@ -86,7 +86,7 @@ export class PersistentNode implements AsyncDisposable {
 
   /** @internal The start of the recipes that are built on this one. It is always undone if it rejects. */
   async [OPEN](deadline: Deadline): Promise<void> {
-    this.#hasGivenUp = false;
+    this.#wasStartCancelled = false;
     await this.#lifecycle.open(
       this.#work,
       () => this.#znode.exists,
@@ -112,7 +112,7 @@ export class PersistentNode implements AsyncDisposable {
   async created(options: WaitOptions = {}): Promise<void> {
     const deadline = startDeadline(`creating ${this.path}`, options, "PersistentNode.created");
     const exists = () => this.#lifecycle.waitForWork(() => this.#znode.exists || undefined, deadline);
-    if (!this.#znode.isLeft) await this.#whileStarted(deadline, exists);
+    if (!this.#znode.isLeftInPlace) await this.#whileStarted(deadline, exists);
   }
 
   /** Replaces the znode's data. The new data is also used whenever the znode is recreated. */
@@ -121,7 +121,7 @@ export class PersistentNode implements AsyncDisposable {
     const deadline = startDeadline(`setting ${this.path}`, options, "PersistentNode.setData");
     const znode = this.#znode;
     const write = (limit: Deadline) => znode.setData(ownData(data), limit);
-    if (znode.isLeft) return write(deadline);
+    if (znode.isLeftInPlace) return write(deadline);
     if (!znode.exists) return this.#whileStarted(deadline, () => this.#lifecycle.call(deadline, write));
     // An update just before `close` does not fail: its znode either goes, or stays and gets the data.
     if (!znode.outlastsClose) return this.#lifecycle.unlessClosed(this.#lifecycle.call(deadline, write));
@@ -158,15 +158,17 @@ export class PersistentNode implements AsyncDisposable {
   }
 
   /** A standby process limits its `start`, and relies on taking over when the znode's owner ends. */
-  async #resumeBehindOwner(): Promise<void> {
+  async #resumeIfForeign(): Promise<void> {
     if (this.#znode.isWaiting) return this.#resume();
     // The start may have ended before its first read.
     const stat = await readStat(this.#client, this.path, new Deadline(`reading ${this.path}`));
-    if (stat !== null && this.#hasGivenUp && this.#znode.waitsSilentlyFor(stat)) this.#resume();
+    if (stat === null || !this.#wasStartCancelled) return;
+    this.#znode.suppressWarningAbout(stat);
+    if (this.#znode.wouldWaitFor(stat)) this.#resume();
   }
 
   #resume(): void {
-    if (this.#hasGivenUp && this.#lifecycle.state === "new") this.#lifecycle.start(this.#work);
+    if (this.#wasStartCancelled && this.#lifecycle.state === "new") this.#lifecycle.start(this.#work);
   }
 }
 

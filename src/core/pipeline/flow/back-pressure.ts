@@ -208,13 +208,13 @@ export class BackPressure {
   }
 
   /** Whether the requests in flight exceed {@link REQUEST_BYTES_MAX}. */
-  get isOutOfMemory(): boolean {
+  get hasTooManyRequestBytes(): boolean {
     return this.#all.bytes - this.#untaken.bytes > Math.min(this.#budget.bufferBytesMax, REQUEST_BYTES_MAX);
   }
 
   /** Whether the connection may add a request. It always may if it has none, because only its own would resume it. */
   hasRoom({ outstanding, requestBytes }: Connection): boolean {
-    return requestBytes === 0 || (outstanding <= this.#window() && !this.isOutOfMemory);
+    return requestBytes === 0 || (outstanding <= this.#window() && !this.hasTooManyRequestBytes);
   }
 
   /** The number of requests in flight above which a connection has to wait. */

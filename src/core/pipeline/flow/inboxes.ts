@@ -152,7 +152,7 @@ export class Inboxes {
     const bytes = connection.inbox?.bytes ?? 0;
     if (bytes + connection.requestBytes <= INBOX_BYTES_MIN) return false;
     if (bytes >= this.#bytesMax / 4) return true;
-    const isShort = this.#bytes >= this.#bytesMax || this.#pressure.isOutOfMemory;
+    const isShort = this.#bytes >= this.#bytesMax || this.#pressure.hasTooManyRequestBytes;
     return isShort && (bytes > 0 || this.delays(connection));
   }
 

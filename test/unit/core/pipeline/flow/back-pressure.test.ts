@@ -41,7 +41,7 @@ test.each([-1, 0, 500])(
         .filter((each) => !each.connection!.flow.awaitsHost)
         .map(({ frame }) => frame.length);
       const room = 100_000 - sum(sizes.filter((size) => size > threshold));
-      expect([pressure.inProcess, pressure.inPipeline, pressure.isOutOfMemory]).toEqual([
+      expect([pressure.inProcess, pressure.inPipeline, pressure.hasTooManyRequestBytes]).toEqual([
         pending.length,
         sizes.length,
         sum(sizes) > 1500,
