@@ -40,7 +40,8 @@ function describeVote(vote: ElectionVote, voters: ReadonlySet<number>): string {
   if (leader === NO_VOTE) return "is not a voter in its own configuration";
   const candidate = `server ${leader}${voters.has(leader) ? "" : ", which is not a voter here"}`;
   if (state !== "looking") return `${state === "following" ? "follows" : "observes"} ${candidate}`;
-  // A leader that has stepped down abstains too, for less time than it takes until a search is reported.
+  // A leader that has stepped down abstains too, but only briefly. By the time that a search is reported, an abstention
+  // has another cause.
   if (zxid === ZXID_NONE) return "abstains (its own log has the reason)";
   const history = zxid < 0 ? "" : `zxid 0x${zxidToHex(zxid)}, `;
   return `votes for ${candidate} (${history}round ${electionEpoch})`;

@@ -17,18 +17,25 @@ export const REQUEST_BYTES_MAX: number = 64 * 1024 * 1024;
 
 /** When the large outputs of one turn reach this many bytes, further reads wait until the host has sent them. */
 const TURN_OUTPUT_BYTES_FULL = 32 * 1024 * 1024;
-/** Reads that are queued before a write cannot wait. This is the limit for their replies in one turn. */
+/**
+ * A read that is queued before a write of its session cannot wait, because it must not see that write. Such a read is
+ * *forced*. If the large replies of one turn exceed this limit, the connection of a forced read is closed.
+ */
 const FORCED_TURN_BYTES_MAX = 512 * 1024 * 1024;
-/** On a small machine, the limit for one turn is this many buffers, which is a quarter of the memory. */
+/** On a small machine, that limit is this multiple of `bufferBytesMax`, which makes a quarter of the memory. */
 const FORCED_TURN_BUFFERS = 16;
 
-/** Below this many requests in flight, one connection's batch of commits is too short to delay the others. */
+/** Contention never makes a window smaller than this, because so few commits do not delay other clients. */
 const FLOOD_REQUESTS_MIN = 500;
-/** A lowered limit applies above this many requests of a connection. Delaying the others would only cost time. */
+/**
+ * While the server is above its lowered `OutstandingLimit`, only connections with more than this many requests in
+ * flight have to wait. Delaying the other connections would only cost them time.
+ */
 const PIPELINE_DEPTH = 8;
 
 /**
- * Counts the requests in flight, and gives each connection a window of them (client-protocol 7.7).
+ * Counts the requests in flight, and decides how many each connection may have. That number is its *window*
+ * (client-protocol 7.7, docs/internals/flow-control.md#what-can-delay-a-request).
  *
  * The queued requests of a client that does not read its replies are waiting only for that client, so they count
  * towards no limit. Otherwise one slow client could stall all others indefinitely.
@@ -47,6 +54,7 @@ export class BackPressure {
   readonly #untaken = new RequestLoad();
   /** The number of requests waiting in the `Throttle` stage. */
   #throttled = 0;
+  /** The number of requests in flight from the clients of other servers. */
   #foreign = 0;
   readonly #budget: Pick<MemoryBudget, "bufferBytesMax" | "output">;
 
@@ -212,7 +220,10 @@ export class BackPressure {
     return this.#all.bytes - this.#untaken.bytes > Math.min(this.#budget.bufferBytesMax, REQUEST_BYTES_MAX);
   }
 
-  /** Whether the connection may add a request. It always may if it has none, because only its own would resume it. */
+  /**
+   * Whether the connection may add a request. A connection without a request in flight always may: only the completion
+   * of one of its own requests ends a wait for the window, so it would never be resumed.
+   */
   hasRoom({ outstanding, requestBytes }: Connection): boolean {
     return requestBytes === 0 || (outstanding <= this.#window() && !this.hasTooManyRequestBytes);
   }

@@ -8,13 +8,14 @@ export class ClientActivity {
   lastFrame: "request" | "ping" | "proxyPing" = "request";
   /** The time of the last sign of life, which is a frame or the progress of the output. */
   aliveMs = 0;
-  /** When the connection was first found deadlocked after a sign of life. */
+  /** When the connection was found blocked in both directions. It is set again only after a new sign of life. */
   deadlockedMs: number = Number.NEGATIVE_INFINITY;
   readonly unchecked: UncheckedOutput = new UncheckedOutput();
-  /** See `SilentClient` for these two. */
+  /** Whether a request other than a ping has had its reply since the last sign of life. */
   hasNewReply = false;
-  /** When a request other than a ping has last had its reply, or such a reply has moved towards the client. */
+  /** When the server last replied to a request other than a ping, or saw the client's machine accept such a reply. */
   repliedMs = 0;
+  /** The bytes of the watch events that follow the last reply. */
   eventBytes = 0;
   readonly pingHabit: PingHabit = new PingHabit();
 

@@ -1,8 +1,9 @@
 import { invariant } from "../../../base/invariant.ts";
 
 /**
- * Why a connection waits. Each state names the one event that makes the server look at the connection again, so a
- * connection whose state does not hold would wait for ever. `flow-invariants.ts` checks them.
+ * Why a connection waits. Each state says what must be true of the connection, and names the one event that makes the
+ * server look at it again. If that condition were false, the event would never come, and the connection would wait for
+ * ever. `flow-invariants.ts` checks the conditions.
  */
 export type Wait =
   /** It has no inbox. Its next frame runs on arrival, or begins an inbox. */
@@ -20,8 +21,9 @@ export type Wait =
   | HostWait;
 
 /**
- * In these states the host owes one `outputTaken`, and nothing else ends the wait. The connection need not have a
- * inbox. The reads in its session's queue wait too, and its requests in flight count towards no limit of the server.
+ * In these states the host has yet to report `outputTaken`, and nothing else ends the wait. The connection need not
+ * have an inbox. The reads in its session's queue wait too, and its requests in flight count towards no limit of the
+ * server.
  */
 type HostWait =
   /** It has had its share of this turn. */

@@ -2,7 +2,7 @@ import { Buffer } from "node:buffer";
 import { Fifo } from "../../../base/fifo.ts";
 import { bufferView } from "../../../protocol/buffer-view.ts";
 
-/** A frame follows its length and its time of arrival. */
+/** In a chunk, each frame has a header with its length (4 bytes) and its time of arrival (8 bytes). */
 const TIME_AT = 4;
 const HEADER_BYTES = 12;
 const CHUNK_BYTES_MIN = 256;
@@ -24,22 +24,25 @@ export type InboxKind = "early" | "ordinary" | "limited";
 /** The frames of one connection that have been read and wait for their execution, in order. */
 export class Inbox<Decoded = unknown> {
   length = 0;
-  /** The memory that it takes. */
+  /** The memory of the inbox's chunks, including their unused parts. */
   bytes = 0;
-  /** Only `Inboxes` changes it. */
+  /** Only `Inboxes` changes the kind. */
   kind: InboxKind;
-  /** While it is `limited`: the first frame, so that a large multi is not decoded again for each attempt. */
+  /** The decoded first frame of a `limited` inbox. It is kept so that a large multi is not decoded for each attempt. */
   firstRequest: Decoded | undefined = undefined;
   /** The last turn in which a frame has arrived. */
   arrivalTurn = 0;
   /** Since when the first frame has been the first. */
   firstSinceMs: number;
-  /** The number of frames up to and including the last one that a client limit must not delay. */
+  /**
+   * The number of frames up to and including the last release of a lock. A client limit must not delay these frames.
+   */
   urgent = 0;
   /** The number of frames that still run although their connection is leaving. */
   accepted = 0;
-  /** Since when more has been arriving than it can hold, and when it has last had room again. */
+  /** Since when frames have been arriving faster than the inbox can hold them. A brief relief does not reset it. */
   fullSinceMs: number;
+  /** When the server last resumed reading the socket after the inbox had been full. */
   roomSinceMs: number = Number.NEGATIVE_INFINITY;
   /** Frames are packed, because an object for each would take several times their size. */
   readonly #chunks = new Fifo<Chunk>();

@@ -110,7 +110,12 @@ export class Inboxes {
     inbox.kind = "limited";
   }
 
-  /** A leaving connection completes the requests that wait for its handshake, an election or a client limit. */
+  /**
+   * Marks a connection that the server is about to release, or removes that mark. Of the frames that arrive from now
+   * on, only pings run. Those in the inbox still run if they wait for the handshake, an election or a client limit, but
+   * not if they wait because of overload.
+   * @param isHeld whether the connection is being held during an election
+   */
   setLeaving(connection: Connection, isLeaving: boolean, isHeld = false): void {
     const { inbox, flow } = connection;
     if (flow.service === "ended") return;
@@ -120,7 +125,10 @@ export class Inboxes {
     this.update(connection);
   }
 
-  /** Takes over the inbox of a connection from the member's previous role, whose allowances have ended with it. */
+  /**
+   * Takes over a connection's inbox from the member's previous role. The allowances of the client limits have ended
+   * with that role, so a `limited` inbox becomes an ordinary one.
+   */
   adopt({ inbox }: Connection): void {
     this.#bytes += inbox?.bytes ?? 0;
     if (inbox?.kind !== "limited") return;
@@ -128,7 +136,7 @@ export class Inboxes {
     inbox.firstRequest = undefined;
   }
 
-  /** For how long more has been arriving than the connection's inbox can hold, or 0. */
+  /** For how long frames have been arriving faster than the inbox can hold them, or 0 if the socket is being read. */
   overflowMs({ inbox, isReadingPaused }: Connection): number {
     return isReadingPaused && inbox !== undefined ? this.#turn.elapsedMs - inbox.fullSinceMs : 0;
   }
@@ -138,7 +146,8 @@ export class Inboxes {
     const { inbox, flow } = connection;
     if (this.#isFull(connection) !== connection.isReadingPaused) this.#toggleReading(connection);
     if (inbox === undefined || flow.awaitsHost) return;
-    // The host's report reveals a client that has given its handshake up, whose early frames must not run.
+    // The client may have given its handshake up and closed the socket, and its early frames must not run then. They
+    // wait for the host's next `outputTaken`, which shows that the connection is still open (`Intake.releaseEarly`).
     if (inbox.kind === "early" && connection.phase === "open") this.#pressure.awaitOutput(connection);
     else flow.waitFor(this.#obstacle(connection) ?? (inbox.kind === "limited" ? "limit" : "ready"));
     if (flow.wait === "ready") {
@@ -147,7 +156,12 @@ export class Inboxes {
     }
   }
 
-  /** Requests in flight count when memory is short, or each of thousands of writers could add a megabyte to its own. */
+  /**
+   * Whether the server must stop reading the connection's socket. One inbox may normally take a quarter of the limit
+   * for all inboxes. When memory is short, a delayed connection gets only `INBOX_BYTES_MIN`, and its requests in flight
+   * count towards that. Otherwise each of thousands of writers could queue a megabyte behind the one that it has in
+   * flight.
+   */
   #isFull(connection: Connection): boolean {
     const bytes = connection.inbox?.bytes ?? 0;
     if (bytes + connection.requestBytes <= INBOX_BYTES_MIN) return false;

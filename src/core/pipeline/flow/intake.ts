@@ -13,10 +13,11 @@ import type { Inbox } from "./inbox.ts";
 import { typeOf } from "./inboxes.ts";
 import type { Liveness } from "./liveness.ts";
 
-/** An inbox runs at the pace at which the transport reads a socket. */
+/** The most frames that one inbox runs in a turn. The transport reads as many from one socket. */
 const FRAMES_PER_TURN = 64;
-/** The time between two attempts for a limited client, and the pause after a pass that made progress. */
+/** The time until the connections that wait for a client limit are tried again. */
 const RETRY_MS = 10;
+/** The shorter time that applies if the last attempt has run a frame. */
 const CONTINUE_MS = 1;
 /** Early frames wait at most this long for the client to stop sending, which would reveal a close behind them. */
 const EARLY_WAIT_MS = 100;
@@ -29,7 +30,9 @@ export class Intake {
   readonly #dispatcher: Dispatcher;
   readonly #limit: Limit;
   readonly #liveness: Liveness;
-  /** The connections that wait for a client limit. The one served last comes last, so that they take turns. */
+  /**
+   * The connections that wait for a client limit. One that has run a frame moves to the end, so that they take turns.
+   */
   readonly #limited = new Set<Connection>();
 
   constructor(context: Context, dispatcher: Dispatcher, limit: Limit, liveness: Liveness) {
@@ -39,6 +42,7 @@ export class Intake {
     this.#liveness = liveness;
   }
 
+  /** Takes a frame that has just arrived. It runs at once if nothing delays it, and otherwise joins the inbox. */
   frame(connection: Connection, bytes: Uint8Array): void {
     const { inboxes, connections, turn } = this.#context;
     const type = typeOf(bytes);
@@ -52,14 +56,21 @@ export class Intake {
     if (mayRun && this.#dispatcher.execute(connection, bytes, turn.elapsedMs)) return;
     const inbox = inboxes.add(connection, bytes);
     if (connection.isReadingPaused) this.#liveness.paused(connection);
+    // A frame that could have run, and has not, was refused by a client limit.
     if (connection.isLimited) this.#noteLimited(connection, inbox, bytes, inbox.length);
     else if (mayRun) this.#beginLimit(connection, inbox);
     else return;
-    // A lock release must not wait for the limit, so the frames before it run now, or fail to make room for it.
+    // The release of a lock must not wait for a client limit, because other clients wait for that lock. Requests keep
+    // their order, so the frames before the release run now too. A release may also be stuck in the socket behind a
+    // full inbox, and the limit then *sheds*: it fails the first frames to make room.
     while ((inbox.urgent > 0 || this.#limit.isShedding(connection)) && this.#runFirst(connection));
   }
 
-  /** A ping overtakes where no other reply would tell the client in time that its server is alive. */
+  /**
+   * Whether a ping may run before the frames in the inbox. It may when those frames can wait so long that the client
+   * would get no reply in time, and would give up a healthy server. Overtaking is of no use if the client is not taking
+   * its output.
+   */
   #pingOvertakes(connection: Connection): boolean {
     const { inboxes, fairShare, pressure } = this.#context;
     if (connection.flow.wait === "client" || inboxes.isEarly(connection)) return false;
@@ -79,7 +90,16 @@ export class Intake {
     else connection.flow.socketClosed();
   }
 
-  /** The host has sent the reply to the handshake, and has found the connection open. */
+  /**
+   * Decides about the frames that the client sent behind its handshake. It is called when the host has sent the reply
+   * to the handshake, and has found the connection open.
+   *
+   * A client whose handshake took long may have closed this connection, and written through another member since. Its
+   * early writes would then take effect after its later ones. The close arrives behind those frames, so they run only
+   * after a turn without further input, or after {@link EARLY_WAIT_MS}. A full inbox hides the close, because the
+   * socket is not read. If that has lasted long, the server cannot know whether the client is there, and closes the
+   * connection.
+   */
   releaseEarly(connection: Connection): void {
     const { inboxes, connections, outbox, turn } = this.#context;
     const { inbox } = connection;
@@ -131,7 +151,8 @@ export class Intake {
     const hasEnded = connection.flow.service === "ended";
     if (inbox === undefined || inboxes.delays(connection)) return false;
     const frame = inbox.first;
-    // Latencies count from the execution, as Apache's count from the read, unless the operator has asked for the delay.
+    // A request's latency normally begins now. That matches Apache, which leaves a delayed request in the socket and
+    // counts from reading it. The wait for a client limit is included, because the operator has asked for that delay.
     const receivedAtMs = isLimited ? inbox.firstArrivedMs : turn.elapsedMs;
     const isDropped = hasEnded && !outlivesConnection(typeOf(frame), isLimited);
     if (!isDropped && !this.#dispatcher.execute(connection, frame, receivedAtMs)) {
@@ -160,7 +181,11 @@ export class Intake {
   }
 }
 
-/** A limited client could evade its limit by leaving, but its locks must not last until the session expires. */
+/**
+ * Whether a request in the inbox still runs after its socket has closed. Reads do not, because nobody would get the
+ * reply. Under a client limit, only a closeSession runs: the client could otherwise evade the limit by disconnecting,
+ * but its locks must not last until the session expires.
+ */
 function outlivesConnection(type: number, isLimited: boolean): boolean {
   return isLimited ? type === OpCode.closeSession : operationOf(type)?.kind !== "read";
 }

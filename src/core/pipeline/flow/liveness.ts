@@ -21,8 +21,13 @@ import type { Context } from "../context.ts";
 const NEVER = Number.POSITIVE_INFINITY;
 
 /**
- * Decides what keeps a session alive: the arrival of a request, and for a client whose pings cannot be expected, the
- * progress of its output. The execution of a request proves nothing, because its client may have died since.
+ * Decides what keeps a session alive (docs/internals/flow-control.md#what-keeps-a-session-alive). The arrival of a
+ * request is a sign of life. So is the progress of a client's output, if that client cannot be expected to ping. The
+ * execution of a request is not, because its client may have died while the request waited.
+ *
+ * There are two failures to avoid. A client takes every reply as proof that its session is alive, so if the session
+ * expired while replies were still reaching it, a lock could have two holders. And if a dead client counted as alive,
+ * its locks would not be released.
  */
 export class Liveness {
   nextDeadline: number = NEVER;
@@ -36,8 +41,11 @@ export class Liveness {
   heard(connection: Connection, frame: "request" | "ping"): void {
     const { activity, silenceLimitMs } = connection;
     const nowMs = this.#context.turn.elapsedMs;
-    // A dead client looks deadlocked too. The first frames after that have waited in the socket, and would prolong
-    // its locks. A live client goes on sending, or takes its replies, which must count even after an old ping.
+    // A connection that is blocked in both directions is *deadlocked*, and the host then makes room so that its socket
+    // is read again. But the connection of a dead client looks the same. The frames of the first check interval have
+    // waited in the socket, and counting them would prolong a dead client's locks. A live client goes on sending, or
+    // takes its replies. An old ping is recorded as a request, because after a ping, taking replies would be no sign of
+    // life.
     const isOld = nowMs < activity.deadlockedMs + silenceLimitMs * CHECK_INTERVAL;
     activity.lastFrame = isOld ? "request" : frame;
     if (activity.lastFrame === "ping") activity.pingHabit.pinged(nowMs, silenceLimitMs);
@@ -49,7 +57,7 @@ export class Liveness {
     this.#tickBy(nowMs + silenceLimitMs * earliestCheck(connection));
   }
 
-  /** Records the arrival of a ping. */
+  /** Records the arrival of a ping, which a proxy may have sent on behalf of a client that is taking its replies. */
   pinged(connection: Connection, xid: number): void {
     if (xid !== PROXY_PING_XID) this.heard(connection, "ping");
     else {
@@ -97,8 +105,13 @@ export class Liveness {
   }
 
   /**
-   * A stalled I/O thread reads no pings, while the kernel goes on delivering replies. The session is kept, or a lock
-   * could have two holders. A client that had timed out before the stall relies on it no longer, and is not kept.
+   * Keeps a session alive while the I/O thread of its connection is stalled. That thread reads no pings, but the kernel
+   * goes on delivering earlier replies, so the client still believes in its session. If the session expired, another
+   * client could get a lock that this one still uses.
+   *
+   * A client that had been silent for `CLIENT_SILENCE_MAX` before the stall has given the connection up, so its session
+   * is not kept.
+   * @param unreadMs for how long the thread has not read the socket
    */
   inputUnread(connection: Connection, unreadMs: number): void {
     const { connections, turn } = this.#context;
@@ -110,7 +123,10 @@ export class Liveness {
     this.#keepAlive(connection);
   }
 
-  /** The same rule for a connection whose close has not reached its socket, which may go on delivering replies. */
+  /**
+   * Applies the rule of {@link inputUnread} to a connection that the server has closed, but whose socket the stalled
+   * thread has not closed yet. That socket may go on delivering replies too.
+   */
   closeDelayed({ client, unreadMs }: InputUnread): void {
     if (client === undefined) return;
     const { connections, leases, sessions, turn } = this.#context;
@@ -126,6 +142,11 @@ export class Liveness {
     } else client.closeByMs = NEVER;
   }
 
+  /**
+   * Takes the host's report on the output of a silent client. If the client is taking its replies, its session is kept
+   * alive. If its session may expire soon, the connection is closed. If both directions are blocked, the host is told
+   * to buffer more output, which ends the deadlock.
+   */
   outputChecked(connection: Connection, status: OutputStatus): void {
     const { connections, outbox, turn } = this.#context;
     const { activity, id, silenceLimitMs } = connection;
@@ -154,7 +175,11 @@ export class Liveness {
     }
   }
 
-  /** A wait for memory can be long. A client that has neither pinged nor left by its own deadline must be frozen. */
+  /**
+   * Whether a client whose read waits for memory must be frozen. Such a wait can be long, and would keep the session
+   * and its locks alive throughout. A running client that has had no reply for `CLIENT_SILENCE_MAX` would have pinged
+   * or closed the connection.
+   */
   #hasGivenUp(connection: Connection): boolean {
     const { pressure, turn } = this.#context;
     const quietMs = turn.elapsedMs - Math.max(connection.activity.heardMs, connection.activity.repliedMs);
@@ -162,7 +187,10 @@ export class Liveness {
   }
 }
 
-/** The shortest silence after which the connection can need a check, whichever replies it gets until then. */
+/**
+ * The shortest silence after which the connection can need a check, as a fraction of the session's timeout. It holds
+ * whichever replies the connection gets until then.
+ */
 function earliestCheck(connection: Connection): number {
   if (connection.isReadingPaused) return CHECK_INTERVAL;
   return connection.activity.lastFrame === "request" || isDelayed(connection)
@@ -203,7 +231,8 @@ function isStillDeadlocked({ activity }: Connection): boolean {
 
 /** Whether flow control delays a request. Watch events alone can block the output, and then no request waits. */
 function isDelayed(connection: Connection): boolean {
-  // The requests after a deadlock were no sign of life, but a client relies on their replies, so taking those is one.
+  // The requests that were read after a deadlock did not count as a sign of life, but a live client relies on their
+  // replies. They count as delayed, because taking the replies to delayed requests keeps the session alive.
   if (isStillDeadlocked(connection)) return true;
   const { inbox, flow, isReadingPaused, load, queue, requestBytes } = connection;
   const isThrottled = requestBytes > load.bytes;

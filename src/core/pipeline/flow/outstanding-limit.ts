@@ -6,7 +6,7 @@ import type { Turn } from "../turn.ts";
 export const STARVED_SHARE: number = 1 / 2;
 /** The limit does not shrink below this many requests, which still share their flushes. */
 const REQUESTS_MIN = 64;
-/** Each report of a busy leader halves the limit this many times. One halving is undone in each second. */
+/** Each report that the leader is busy halves the limit this many times. The limit then doubles again every second. */
 const HALVINGS_PER_REPORT = 2;
 const HALVINGS_MAX = 5;
 const DOUBLING_MS = 1000;
