@@ -9,11 +9,15 @@ type WatchListener = (event: WatchEvent | GapEvent) => void;
 const RESOLVED = Promise.resolve();
 
 /**
- * Delivers results, errors and watch events to the application, in the order in which they arrived. An error takes one
- * microtask longer than a result, to get its stack, so whatever follows it is deferred as well.
+ * Delivers results, errors and watch events to the application, in the order in which they arrived.
+ *
+ * The client creates an error long after the application's call, so its stack does not show that call. The call is
+ * therefore rejected one microtask later, where V8 can add the functions that await it. Whatever arrives behind that
+ * error is deferred by a microtask too, or it would overtake the error.
  */
 export class Deliverer {
   readonly #chroot: string;
+  /** The number of deliveries that wait for their microtask. */
   #deferred = 0;
 
   constructor(chroot: string) {
@@ -59,7 +63,8 @@ export class Deliverer {
       attributeError(error, call.method ?? methodOf(call.op), path);
       call.reject(error);
     });
-    // This link lets V8 find the caller's promise while the stack is captured. When it runs, it has no effect any more.
+    // V8 builds an asynchronous stack by following the promises that depend on the running microtask. This `then` makes
+    // the call's promise one of them. It never resolves the call, which has been rejected by the time that it runs.
     void rejected.then(call.resolve as () => void);
   }
 

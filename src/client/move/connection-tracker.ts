@@ -39,6 +39,10 @@ interface SeenEvent {
 /**
  * Follows the frames of a connection, and keeps what another server needs to continue it: the pending requests, the
  * credentials, the watches, and how far replies and events have been received.
+ *
+ * The next server replays from this record, so a mistake in it could repeat a write or lose a watch event. Whenever the
+ * tracker meets something that it cannot record exactly, it *pins* the session to its server. The application then sees
+ * an ordinary connection loss instead of a move (docs/internals/session-moves.md#what-the-client-must-do).
  */
 export class ConnectionTracker implements WatchChanges {
   /** Whether the connection has state that cannot be carried over. Nothing is tracked from then on. */
@@ -57,15 +61,18 @@ export class ConnectionTracker implements WatchChanges {
   readonly #pending = { barrier: 0, auth: 0, login: 0, blocking: 0 };
   readonly #credentials: Buffer[] = [];
   #watches = new WatchSet();
-  /** The events that have arrived of the txn after {@link position}. A replay begins with that whole txn. */
+  /** The events of the txn after {@link position} that have already arrived. A replay sends all events of that txn. */
   #partial: SeenEvent[] = [];
-  /** How often each of those is still to be dropped from the replay. */
+  /** For each event in `#partial`, how many copies must still be dropped from the replay so that it arrives once. */
   #repeated: Map<string, number> | undefined;
-  /** The events that precede the reply to a setWatches. They consume watches that the reply will add. */
+  /**
+   * The events that a setWatches has fired, which have no zxid and arrive before its reply. They consume watches that
+   * the tracker adds only at that reply, so they are applied afterwards. The session cannot move in between.
+   */
   #missed: SeenEvent[] = [];
   #isKeeperDialect = false;
   #replyBytesMax = 0;
-  /** The moves with pending requests since the last reply. */
+  /** The number of moves that have begun with pending requests since the last reply. */
   #fruitlessMoves = 0;
 
   constructor(watchBytesMax: number) {
@@ -99,7 +106,7 @@ export class ConnectionTracker implements WatchChanges {
     this.#watches = new WatchSet();
   }
 
-  /** Whether a request may be sent behind the pending ones. */
+  /** Whether a request may be sent behind the pending ones. {@link RequestKind} gives the reason for each rule. */
   admits(kind: RequestKind): boolean {
     if (kind === "write") return this.#pending.barrier === 0 || this.isPinned;
     if (kind === "login") return this.isQuiet;
@@ -230,7 +237,8 @@ export class ConnectionTracker implements WatchChanges {
     this.#repeated = new Map();
     for (const key of this.#partial.map(keyOf)) this.#repeated.set(key, (this.#repeated.get(key) ?? 0) + 1);
     this.#writeWatches(out, Math.min(frameBytesMax, WATCH_FRAME_BYTES));
-    // Requests after the last write cannot have had an effect, so they are simply sent again.
+    // The next server needs the requests up to the last write, to find out which writes have been committed. The
+    // requests after it cannot have had an effect, so they are simply sent again after the replay.
     const requests = [...this.#sent];
     for (const { frame, kind } of requests.slice(0, requests.findLastIndex(isWrite) + 1)) {
       const type = intAt(frame, 4);

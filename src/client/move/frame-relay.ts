@@ -30,6 +30,7 @@ export class FrameRelay {
       for (let frame = reader.next(); frame !== undefined; frame = reader.next()) {
         if (passes(frame)) this.#passed.push(frame);
         else this.#isIntact = false;
+        // `passes` may have called `restart`, which has taken the rest of this chunk.
         if (reader !== this.#reader) return;
       }
       if (!this.#isIntact || reader.pendingBytes > 0) return;

@@ -19,7 +19,9 @@ export interface HedgePorts<Link> {
 
 /**
  * Requests a new session from further servers while the first has not replied, and continues with the one that replies
- * first. No deadline could distinguish a dead machine from a slow disk. The surplus sessions expire unused.
+ * first. Creating a session waits for the disks, so a timeout could not tell a dead machine from a slow disk. The
+ * surplus sessions expire unused. An existing session is never hedged, because each handshake would take it to another
+ * server.
  */
 export class HedgedLink<Link extends ClientLink> implements ClientLink {
   readonly first: Link;
@@ -90,13 +92,19 @@ export class HedgedLink<Link extends ClientLink> implements ClientLink {
     return link;
   }
 
-  /** The remaining connections may lead to dead machines, and a server that has rejected this one may soon serve. */
+  /**
+   * Forgets a connection that has failed, and schedules another. Waiting for the remaining connections is not enough,
+   * because they may lead to dead machines, whereas the server that has rejected this one may soon serve.
+   */
   #replace(link: Link, server: DialTarget): void {
     this.#links.delete(link);
     this.#hedgeIn(this.#dialled.length < LINKS_MAX ? 0 : RETRY_MS, server);
   }
 
-  /** Takes the least recently dialled address without a connection, or else `last`, which may be a load balancer's. */
+  /**
+   * Dials again after the delay. It chooses the address without a connection that was dialled least recently. If every
+   * address has one, it dials `last` again, because a load balancer there may choose another server.
+   */
   #hedgeIn(delayMs: number, last: DialTarget): void {
     this.#cancel?.();
     this.#cancel = this.#ports.timer.after(delayMs, () => {

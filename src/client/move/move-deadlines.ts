@@ -3,27 +3,31 @@ import { MOVE_LEASE } from "../../protocol/move-wire.ts";
 const NEVER = Number.POSITIVE_INFINITY;
 const MOVE_MS_MAX = 5_000;
 // These are fractions of the session's timeout.
-/** The longest move after a connection has closed, as for a hold. */
+/** The longest move after a connection has closed. A server holds its clients equally long during an election. */
 const MOVE = 1 / 3;
 /** Every client gives a connection up when it has received nothing for this long (client-protocol 7.1). */
 const READ_TIMEOUT = 2 / 3;
 /** A silent server is left once the application has received nothing for this long. */
 const SILENCE = 1 / 2;
-/** The least lease that a planned move needs. */
+/** A planned move begins only if at least this much of the lease is left. */
 const LEASE_MIN = 1 / 8;
-/** With less time for the move than this, a silent server is the better chance. */
+/** If less time than this is left for a move, waiting for a silent server to recover is the better chance. */
 const MOVE_MIN = 1 / 24;
 
 /** Decides when a session may leave its server, and by when it must have arrived. Times are monotonic milliseconds. */
 export class MoveDeadlines {
-  /** The session is certain to exist until then. A server starts the lease when the session can move. */
+  /** The session is certain to exist until this time. It is 0 until a server has reported that the session can move. */
   leaseEndsMs = 0;
   /** When the application last got a frame. */
   deliveredMs = NEVER;
   /** The negotiated session timeout. */
   timeoutMs = 0;
 
-  /** A lease counts from the sending of a request, because a paused process can find old notices in its socket. */
+  /**
+   * Extends the lease after a server's notice. The lease counts from when the request or handshake was sent, and not
+   * from when the notice was read. A process that has been paused can find old notices in its socket, and would
+   * otherwise trust a session that has expired.
+   */
   leased(handshakeMs: number, requestMs: number, leaseMs: number): void {
     const byRequestMs = leaseMs > 0 ? requestMs + leaseMs : 0;
     this.leaseEndsMs = Math.max(this.leaseEndsMs, handshakeMs + this.timeoutMs * MOVE_LEASE, byRequestMs);
@@ -35,8 +39,12 @@ export class MoveDeadlines {
   }
 
   /**
-   * When a move must be complete. A server warns of an expiry by closing the connection, which must not be hidden
-   * beyond the lease. While the previous connection stays open, there is nothing to hide.
+   * When a move must be complete, or else be reported as a connection loss.
+   *
+   * A server that is cut off closes its connections, to warn lock holders before their sessions can expire. A move
+   * hides that close from the application. If the move outlasted the lease, the application could go on using a lock
+   * that another client has acquired. While the previous connection stays open, no warning is hidden, so the move may
+   * last until the application's read timeout.
    */
   moveEndsMs(nowMs: number, isPreviousOpen: boolean): number {
     const endsMs = Math.min(nowMs + this.timeoutMs * MOVE, nowMs + MOVE_MS_MAX, this.leaseEndsMs);
@@ -47,7 +55,11 @@ export class MoveDeadlines {
     return this.leaseEndsMs - nowMs >= this.timeoutMs * LEASE_MIN;
   }
 
-  /** @param mayClosePrevious whether the move itself can make the silent server close the connection */
+  /**
+   * Whether enough time is left to move away from a silent server.
+   * @param mayClosePrevious whether the move itself can make that server close the connection, so that the move must
+   *   end within the lease
+   */
   allowsLeavingSilent(nowMs: number, mayClosePrevious: boolean): boolean {
     const endsMs = Math.min(this.readTimeoutAtMs, mayClosePrevious ? this.leaseEndsMs : NEVER);
     return nowMs < endsMs - this.timeoutMs * MOVE_MIN;

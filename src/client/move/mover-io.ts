@@ -3,7 +3,7 @@ import type { DialTarget } from "../machine/server-list.ts";
 import { FrameRelay } from "./frame-relay.ts";
 import type { ServerPreference } from "./return-schedule.ts";
 
-/** When the host logs in by SASL. */
+/** When the host logs in by SASL. The host is the code that drives the mover, in our client or in the proxy. */
 export type MoverLogin =
   /** On every connection. The application has no login of its own. */
   | { readonly kind: "lent" }

@@ -121,7 +121,10 @@ export class MovingLink<Link extends ClientLink = ClientLink> implements ClientL
     this.#probes = undefined;
   }
 
-  /** The handler may write or close from its callbacks, so such effects wait for those that came first. */
+  /**
+   * Performs the work that the mover has collected. The handler may write or close from its callbacks, which calls this
+   * method again. That inner call only leaves a mark, so that its work is performed after the work that came first.
+   */
   #perform(): void {
     this.#isDue = true;
     if (this.#isPerforming) return;

@@ -15,7 +15,10 @@ import { ZXID_ZERO } from "../../protocol/zxid.ts";
 
 const EMPTY = new Uint8Array(0);
 
-/** Adds the extension to an application's handshake, and removes it from the server's reply. */
+/**
+ * Offers session moves in an application's handshake, and removes the server's answer to that offer from the reply. It
+ * also builds the handshake of each move (docs/internals/session-moves.md#negotiation).
+ */
 export class Negotiation {
   /** The payload of the ConnectResponse for the application. */
   response: Uint8Array = EMPTY;
@@ -24,7 +27,7 @@ export class Negotiation {
   isOffered = false;
   /** The current server's limit for a request. */
   frameBytesMax = 0;
-  /** Handshakes without a reply. Each may still reach its server, and take the session there. */
+  /** The number of handshakes without a reply. Each may still reach its server, and take the session there. */
   pendingHandshakes = 0;
   /** When the latest handshake was sent. */
   sentMs = 0;
@@ -53,11 +56,12 @@ export class Negotiation {
 
   /** Returns the payload of the ConnectRequest that is sent now. */
   nextRequest(isMove: boolean, nowMs: number): Uint8Array {
-    // An abandoned request for a new session concerns another session.
+    // An earlier request for a new session is not counted, because it can only create another session.
     this.pendingHandshakes = isMove || !this.request!.sessionId.isZero() ? this.pendingHandshakes + 1 : 1;
     this.sentMs = nowMs;
     if (!isMove) return this.#firstRequest;
-    // The server does not need to have caught up yet, because it first waits for a txn of its own.
+    // A move sends no last zxid. The next server need not have caught up yet, because it replays only after it has
+    // applied the txn that records this move.
     const request = { ...this.#session!, lastZxidSeen: ZXID_ZERO, readOnly: false };
     return encodeMoveHandshake(request, MoveIntent.move, this.#firstRequest);
   }
@@ -66,7 +70,8 @@ export class Negotiation {
   requested(frame: Uint8Array): void {
     const { record, hasReadOnly } = decodeConnectRequest(frame);
     if (moveIntentOf(record, frame) === MoveIntent.move) throw new JuteError("a move through a relay");
-    // ClickHouse Keeper rejects a trailer. Its sessions are recognised by their passwords, which are all zeros.
+    // ClickHouse Keeper rejects a handshake with extra fields, so the resumption of one of its sessions is sent
+    // unchanged. Those sessions are recognised by their passwords, which are all zeros.
     const { sessionId, passwd } = record;
     const isMarked = sessionId.isZero() || (passwd?.length === PASSWORD_BYTES && passwd.some(Boolean));
     this.request = record;

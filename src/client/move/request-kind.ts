@@ -4,12 +4,18 @@ import { byOpcode } from "../../protocol/operations/by-opcode.ts";
 import { PATH_AT, REQUEST_HEADER_BYTES } from "./watch-effects.ts";
 
 /**
- * What a request means for a move while it is pending:
- * - `read` and `write` can be replayed.
- * - `barrier` is a read that can only be repeated, so no write may follow it.
- * - `auth` may follow only its own kind, because earlier requests must be replayed without its identity.
- * - `login` is a step of a SASL exchange. It may follow no request, and prevents a move.
- * - `blocking` prevents a move until its reply arrives, and `pinning` does so for good.
+ * What a pending request means for a move
+ * (docs/internals/session-moves.md#a-read-never-sees-a-later-write-of-its-session):
+ * - `read` and `write`: the next server can replay the reply, even if a later write of the session has been committed.
+ * - `barrier`: a read that the next server can only execute again. No write may be sent behind it, because the repeated
+ *   read could then see that later write.
+ * - `auth`: it may follow only other auth packets. The next server gets all credentials first, so an earlier request
+ *   would be replayed with an identity that it did not have.
+ * - `login`: a step of a SASL exchange. It may follow no request for the same reason, and prevents a move until its
+ *   reply arrives.
+ * - `ping`: it is never held back, and is sent again after a move.
+ * - `blocking`: it prevents a move until its reply arrives.
+ * - `pinning`: it prevents any further move of this connection.
  */
 export type RequestKind = "read" | "write" | "barrier" | "auth" | "login" | "ping" | "blocking" | "pinning";
 
@@ -31,11 +37,15 @@ export function requestKindOf(frame: Uint8Array, frameBytesMax: number): Request
   if (frame.length < REQUEST_HEADER_BYTES) return "pinning";
   const kind = kindOfOpcode(intAt(frame, 4)) ?? "pinning";
   if (kind === "pinning" || kind === "login") return kind;
-  // Servers use cxids below 1 for their own txns. An oversize request would make the next server close as well.
+  // The next server recognises a write by its xid, but servers use the values below 1 for their own txns. An oversize
+  // request makes its server close the connection, and would make the next server do the same.
   if (frame.length > frameBytesMax || (kind === "write" && intAt(frame, 0) <= 0)) return "blocking";
   return kind === "read" && isComputed(frame) ? "barrier" : kind;
 }
 
+/**
+ * Whether the request reads a path whose content the server computes, so that the journal has no earlier state of it.
+ */
 function isComputed(frame: Uint8Array): boolean {
   for (const prefix of COMPUTED_PATH_PREFIXES) {
     let at = 0;

@@ -7,7 +7,10 @@ const PAUSE_MS_MIN = 10_000;
 const PAUSE_MS_MAX = 40_000;
 /** The time that a preferred server has to accept a probe before the next one is asked. */
 const PROBE_MS = 2_000;
-/** Each return that fails costs the application a pause, so it doubles the next pause, up to this many times. */
+/**
+ * A return that fails has delayed the application's requests for nothing. Each failure therefore doubles the time until
+ * the next round of probes, up to this many times.
+ */
 const DOUBLINGS_MAX = 5;
 
 /** The servers that a session should use whenever one of them serves. */

@@ -5,13 +5,16 @@ import type { ClientLink, ClientLinkHandler } from "../client-ports.ts";
 import { type DialTarget, targetKeyOf } from "../machine/server-list.ts";
 import type { MoverReady } from "./mover-io.ts";
 
-/** The pending probes of a sole address, and of each of two. A load balancer may pass several to a dead machine. */
+/**
+ * How many probes may be pending for each address, if the client has one address or two. So few addresses may belong to
+ * a load balancer, which can pass several probes to a dead machine. With more addresses, the limit is one.
+ */
 const BALANCED_PROBES = [8, 3];
 
 export interface ProbeListener {
-  /** Is told the lowest position from which a server takes sessions. Returns whether the session may move there. */
+  /** Returns whether the session may move to a server that has accepted a probe, and can replay from `journalStart`. */
   isUseful(server: DialTarget, journalStart: Zxid): boolean;
-  /** Follows each reply, once its connection can be taken. */
+  /** Called after each reply to a probe, once {@link ServerProbes.take} can hand over its connection. */
   settled(): void;
 }
 
@@ -38,7 +41,9 @@ export class ServerProbes<Link extends ClientLink> {
     this.#listener = listener;
   }
 
-  /** Ends the outdated probes. Each address gets one more than it has pending, up to its limit. */
+  /**
+   * Ends the outdated probes, and sends new ones. An address with n pending probes gets n + 1 more, up to its limit.
+   */
   send({ servers, only, endsMs }: NonNullable<MoverReady["probes"]>, nowMs: number): void {
     for (const [link, probe] of this.#probes) if (probe.isAccepted || nowMs >= probe.endsMs) this.#end(link);
     const limit = BALANCED_PROBES[servers.length - 1] ?? 1;
@@ -75,7 +80,7 @@ export class ServerProbes<Link extends ClientLink> {
         probe.isAccepted =
           reply !== undefined && this.#listener.isUseful(server, reply.journalStart) && reply.staysOpen;
         if (!probe.isAccepted) this.#end(link);
-        // The handshakes that still wait for other servers are no longer needed.
+        // One server is ready, so the probes that are still connecting are no longer needed.
         else for (const [other, { isOpen }] of this.#probes) if (!isOpen) this.#end(other);
         this.#listener.settled();
       },

@@ -1,11 +1,15 @@
 import { type DialTarget, targetKeyOf } from "../machine/server-list.ts";
 
 /**
- * The pauses between the rounds over all servers. A member that expects a leader soon keeps a handshake waiting, so a
- * second of failures means that the application has to know.
+ * The pauses between the rounds over all servers, which add up to a second. A member that expects a leader soon does
+ * not reject a handshake but keeps it waiting. If all servers fail for a second, the application must see the
+ * connection loss.
  */
 const PAUSES_MS = [10, 20, 40, 80, 150, 300, 400];
-/** The rounds for the server that was left, once all others have declined. If it has died, so has its journal. */
+/**
+ * Once all other servers have declined, the server that the session has left is tried for only this many rounds. If its
+ * process has died, its journal is gone too, so waiting for its restart would not help.
+ */
 const LAST_SERVER_ROUNDS = 3;
 /** Fewer addresses than this may be load balancers, so each is tried again after a rejection. */
 export const SERVERS_MIN = 3;

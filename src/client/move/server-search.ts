@@ -21,7 +21,7 @@ export interface ServerSearch {
   attemptFailed(server: DialTarget, failure: LinkFailure, isFinal: boolean, nowMs: number): SearchStep;
 }
 
-/** Our own client times and repeats its first connection itself. */
+/** The first connection of our own client gets one attempt without a limit, because that client has its own retries. */
 export const SINGLE_ATTEMPT: ServerSearch = {
   attemptMs: NEVER,
   attemptFailed: (_, failure) => ({ failure }),
@@ -38,7 +38,10 @@ export class FirstSearch implements ServerSearch {
     this.#negotiation = negotiation;
   }
 
-  /** The handshake of a new session waits for the disks. It is hedged, so it can have the whole timeout. */
+  /**
+   * Creating a session waits for the disks, so that attempt gets the whole timeout. A dead server does not cost that
+   * long, because `HedgedLink` asks other servers meanwhile.
+   */
   get attemptMs(): number {
     const { request, isCreating } = this.#negotiation;
     if (request === undefined) return NEVER;

@@ -2,7 +2,13 @@ import type { ConnectionTracker } from "./connection-tracker.ts";
 import type { MoverLogin } from "./mover-io.ts";
 import { REQUEST_HEADER_BYTES, readerAt } from "./watch-effects.ts";
 
-/** Decides whether the host may log in by SASL for a session, which must not gain an identity by moving (decision 51). */
+/**
+ * Decides whether the host may log in by SASL on behalf of a session.
+ *
+ * A SASL exchange cannot be replayed, so after a move the proxy logs in with its own credentials. It may do that only
+ * for an application that has itself logged in as the same user. Otherwise any client could gain the proxy's identity
+ * by moving (docs/internals/session-moves.md#a-session-gains-no-identity).
+ */
 export class SessionLogin {
   readonly #login: MoverLogin | undefined;
   readonly #tracker: ConnectionTracker;

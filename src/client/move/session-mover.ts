@@ -28,9 +28,15 @@ const NEVER = Number.POSITIVE_INFINITY;
 type Phase = "searching" | "relaying" | "piping" | "ended";
 
 /**
- * Relays one connection of an application, and continues it on another server when its own stops or dies (decision 51).
- * The application gets only frames that a server has sent. It is pure: each input is given the time, and
- * {@link takeReady} returns the work to do.
+ * Relays one connection of an application, and continues it on another server when its own stops, dies or falls silent.
+ * docs/internals/session-moves.md has the protocol, and the argument that a move neither repeats nor loses a write.
+ *
+ * A move has four steps. The mover holds back new requests, sends the session's handshake to another server, and
+ * describes the connection to it (`ConnectionTracker`). That server then replays the replies and events that the
+ * previous one has not delivered. If no server can do so in time (`MoveDeadlines`), the application sees an ordinary
+ * connection loss. It gets only frames that a server has sent, so its own timeout keeps its meaning.
+ *
+ * The mover performs no I/O: each input is given the time, and {@link takeReady} returns the work to do.
  */
 export class SessionMover {
   readonly #options: MoverOptions;
@@ -47,7 +53,10 @@ export class SessionMover {
   #search: ServerSearch | undefined;
   /** Undefined outside a search, and between its rounds. */
   #attempt: ServerAttempt | undefined;
-  /** When the server announced its stop, or a preferred one accepted a probe. The move waits for all replies. */
+  /**
+   * When a move was planned, because the server has announced its stop or a preferred server has accepted a probe. From
+   * then on new requests are held back, and the move begins once all earlier ones have their replies.
+   */
   #plannedMs: number | undefined;
   /** The deadline of the current handshake, login or pause. */
   #stepEndsMs = NEVER;
@@ -127,7 +136,9 @@ export class SessionMover {
   /** Takes the time of an input. Returns false if the connection has ended. */
   #advance(nowMs: number): boolean {
     this.#nowMs = nowMs;
-    // The application may have reconnected to a server that records no move, and must keep its session there.
+    // After its read timeout, a proxied application may have reconnected elsewhere without our noticing. If that server
+    // writes no move record, nothing would stop this connection from taking the session back and sending its old writes
+    // late. So this connection must not move any more.
     if (this.#options.isProxied === true && nowMs >= this.#deadlines.readTimeoutAtMs) {
       if (this.#move !== undefined) this.#end(this.#move.failure());
       else if (!this.#tracker.isPinned) this.#tracker.pin();
@@ -149,6 +160,7 @@ export class SessionMover {
       }
   }
 
+  /** Takes a frame of the application. Returns whether it goes to the server unchanged, and now. */
   readonly #request = (frame: Uint8Array): boolean => {
     if (this.#negotiation.request === undefined) {
       this.#negotiation.requested(frame);
@@ -183,7 +195,9 @@ export class SessionMover {
 
   // The return to a preferred server
 
-  /** Nothing forces a return, so the session does not try one that a server might decline. */
+  /**
+   * Probes the next preferred server. A return is optional, so it is not tried while a server might decline the move.
+   */
   #probePreferred(schedule: ReturnSchedule): void {
     const nowMs = this.#nowMs;
     if (this.#silence.isProbing || this.#tracker.watchBytes > LEAVING_WATCH_BYTES_MAX) schedule.pause(nowMs);
@@ -266,6 +280,7 @@ export class SessionMover {
     else this.#end(failure);
   }
 
+  /** Takes a frame of the server. Returns whether it goes to the application unchanged. */
   readonly #reply = (frame: Uint8Array): boolean => {
     const attempt = this.#attempt;
     const xid = intAt(frame, 0);
@@ -309,6 +324,7 @@ export class SessionMover {
     requests.addBytes(requests.restart());
   }
 
+  /** Handles a notice of the server, which the application never sees (docs/internals/session-moves.md#notices). */
   #notice(frame: Uint8Array): void {
     const notice = intAt(frame, 12);
     const value = intAt(frame, REPLY_HEADER_BYTES);
@@ -323,10 +339,13 @@ export class SessionMover {
       if (this.#move === undefined) this.#tracker.pin();
       else this.#giveUp(this.#move, "has closed the connection on purpose");
     } else if (notice === MoveNotice.displaced) {
-      // Unless a stray handshake of our own explains it, another connection has resumed the session.
+      // The leader has rejected a write, because another server owns the session. One of our own unanswered handshakes
+      // can cause that. Otherwise another connection has resumed the session, and a move would take the session from it
+      // and send the rejected write again, after that connection's later writes.
       if (this.#move === undefined && this.#negotiation.pendingHandshakes === 0) this.#tracker.pin();
     } else if (notice === MoveNotice.leave) {
-      // With one address, the session gets its server's remaining replies, and tries that address after the close.
+      // The server is about to stop. If the client knows no other address, no move is planned: the session gets the
+      // server's remaining replies, and tries the same address after the close.
       const hasChoice = this.#options
         .servers()
         .some((other) => targetKeyOf(other) !== targetKeyOf(this.#server));
@@ -383,7 +402,7 @@ export class SessionMover {
   #attemptFailed(failure: LinkFailure, isFinal: boolean): void {
     const step = this.#search?.attemptFailed(this.#server, failure, isFinal, this.#nowMs) ?? { failure };
     this.#output.failed = failure;
-    // Before the first connection, a lease may be that of another session.
+    // The first connection has failed, and the next attempt may create another session. The lease must not pass to it.
     if (this.#move === undefined) this.#deadlines.leaseEndsMs = 0;
     // A replay that was cut short may have left the session in a state that cannot move.
     this.#take(this.#move === undefined || this.#tracker.canMove ? step : { failure: this.#move.failure() });
@@ -410,7 +429,10 @@ export class SessionMover {
     this.#limitStep();
   }
 
-  /** The replay waits for the disks, which no other server could avoid, so it gets the rest of the move's time. */
+  /**
+   * Sets the deadline of the current step. The replay has none of its own, and may use the rest of the move's time: it
+   * waits for the ensemble's disks, so another server would be no faster.
+   */
   #limitStep(): void {
     this.#stepEndsMs = this.#attempt?.phase === "resuming" ? NEVER : this.#nowMs + this.#search!.attemptMs;
   }

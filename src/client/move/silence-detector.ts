@@ -6,20 +6,29 @@ import type { MoverReady } from "./mover-io.ts";
 import { SERVERS_MIN } from "./server-rotation.ts";
 
 const NEVER = Number.POSITIVE_INFINITY;
-/** The longest silence of a server that owes a reply. */
+/** A server that owes a reply counts as silent once it has sent nothing for this long. */
 const SILENCE_MS_MAX = 2_000;
-/** The shortest such silence that counts, as a fraction of the session's timeout. */
+/** When time is short, a shorter silence counts too, but none below this fraction of the session's timeout. */
 const SILENCE_MIN = 1 / 8;
 const MISSED_HEARTBEATS = 2;
-/** A probe has as much of the session's timeout as a direct client gives to one of three servers. */
+/**
+ * The fraction of the session's timeout that a probe may take. A direct client gives as much to one of three servers.
+ */
 const PROBE = 1 / 3;
-/** Servers with little memory may all decline more watches, and a silent server may yet recover. */
+/**
+ * A session with more watches than this does not leave a silent server. If the other servers have little memory, they
+ * may all decline the move, and the session would have given up a server that may yet recover.
+ */
 export const LEAVING_WATCH_BYTES_MAX = 1024 * 1024;
 
 /**
- * Decides when a session leaves a server that sends nothing. A server with a slow disk still sends heartbeats. During
- * an election no member replies to a probe, and afterwards the session's own gets a grace period to serve again too.
- * Times are monotonic milliseconds.
+ * Decides when a session leaves a server that sends nothing
+ * (docs/internals/session-moves.md#a-stall-costs-no-more-than-without-moves). It first probes the other servers, and
+ * leaves only for one that has accepted a probe.
+ *
+ * A slow disk causes no move, because its server still sends heartbeats. Nor should an election, during which no member
+ * replies to a probe. When the first one does, the session waits for a grace period, in which its own server can resume
+ * too. Times are monotonic milliseconds.
  */
 export class SilenceDetector {
   /** When the server last sent anything. */
@@ -46,7 +55,9 @@ export class SilenceDetector {
     return Math.min(this.#deadlines.timeoutMs * SILENCE_MIN, SILENCE_MS_MAX);
   }
 
-  /** The grace period. Probes are repeated twice as often. */
+  /**
+   * How long the session stays after another server has accepted a probe. Probes are repeated after half of this time.
+   */
   get #graceMs(): number {
     return this.#silenceMsMin / 4;
   }
@@ -76,12 +87,14 @@ export class SilenceDetector {
   /** Call it at the deadline. Returns the servers to leave for, or else the probes to send. */
   tick(current: DialTarget, all: readonly DialTarget[], nowMs: number): DialTarget[] | MoverReady["probes"] {
     const { isQuiet, watchBytes } = this.#tracker;
-    // A server closes a connection when its session's handshake arrives, or when the leader rejects its write.
+    // The move can make the silent server close the previous connection: if the new handshake reaches that same server,
+    // or if the leader rejects a pending write from it. Such a move must fit into the lease.
     const servers = all.filter((server) =>
       this.#deadlines.allowsLeavingSilent(nowMs, !isQuiet || targetKeyOf(server) === targetKeyOf(current)),
     );
     const ready = servers.filter((server) => this.#ready.has(targetKeyOf(server)));
-    // Each probe may cost a TLS handshake, and all clients of a silent server send theirs at once.
+    // The first probe goes to only one server, because each may cost a TLS handshake, and all clients of a silent
+    // server send theirs at once.
     const other = servers.find((server) => targetKeyOf(server) !== targetKeyOf(current));
     const only = this.isProbing || all.length < SERVERS_MIN ? undefined : other;
     this.#probedMs = nowMs;

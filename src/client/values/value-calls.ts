@@ -44,6 +44,7 @@ export function getText(
     value: decodeText(path, data),
     stat,
   });
+  // A read has no version (0), no data and no ACL (both null).
   return dispatcher.request(GET_TEXT, path, options, 0, null, null, convert);
 }
 

@@ -74,7 +74,10 @@ export class Contention {
     });
   }
 
-  /** Joins the queue and calls `decide`, until the position is not lost. Leaves in the background if that fails. */
+  /**
+   * Joins the queue and calls `decide`, and joins again whenever our znode has been lost. If `decide` fails, the znode
+   * is deleted in the background, because it would otherwise block the contenders behind it until the session ends.
+   */
   async #contend<T>(
     deadline: Deadline,
     decide: (place: OwnedZnode, listed: Promise<string[]>) => Promise<T | typeof LOST>,
@@ -161,6 +164,7 @@ export class Contention {
     );
   }
 
+  /** Resolves with the contender that `place` must wait for, with undefined if it is its turn, or with `LOST`. */
   async #blocker(
     place: OwnedZnode,
     deadline: Deadline,
@@ -169,7 +173,9 @@ export class Contention {
     // An early list without our znode was made before a repeated create, so it may also miss contenders ahead of us.
     const early = await listed;
     const sorted = early?.includes(place.name) ? early : await this.contenders(deadline);
-    // A client can give up its session before the servers expire it, so the znode may outlast the session.
+    // A client can give up its session before the servers expire it, so the list may still have the znode of our
+    // previous session. That znode must not win the lock: the servers will delete it, and grant the lock to the next
+    // contender.
     if (!sorted.includes(place.name) || !isSession(this.#client, place.stat.ephemeralOwner)) return LOST;
     return this.#rules.blockerOf(place.name, sorted);
   }

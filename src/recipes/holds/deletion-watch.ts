@@ -14,7 +14,10 @@ export class DeletionWatch {
   readonly #znode: OwnedZnode;
   readonly #onLost: (reason: Loss) => void;
   readonly #timer: ReturnType<typeof setTimeout>;
-  /** A request of the holder that deletes the znode. Its reply follows the event, and makes a read unnecessary. */
+  /**
+   * A pending request of the holder that deletes the znode. The watch event of that deletion arrives before the reply.
+   * The watch waits for the reply, which normally stops it, and so neither reads the znode nor reports a loss.
+   */
   ownDeletion: Promise<unknown> | undefined;
   /** Whether the last read found the znode, and no event has arrived since. */
   isConfirmed = false;
@@ -43,7 +46,10 @@ export class DeletionWatch {
     this.#state = "stopped";
   }
 
-  /** Reads the znode even after a deletion event, because the end of the session causes that event too. */
+  /**
+   * Reads the znode, and sets the watch again. A deletion event is not reported without that read, because the end of
+   * the session causes the same event, and the holder should then be told that its session has ended.
+   */
   readonly #check = (event?: WatchEvent): void => {
     this.isConfirmed = false;
     void this.#loss(event).then((loss) => {
@@ -63,7 +69,7 @@ export class DeletionWatch {
         return (await this.#client.get(path, options)).stat.czxid === stat.czxid ? undefined : "deleted";
       });
     } catch (error) {
-      // Without a watch, the holder would not notice a later deletion.
+      // A denied read sets no watch, so the holder would not notice a later deletion. The hold must count as lost.
       if (isCode(error, "NOAUTH")) return event?.type === "deleted" ? "deleted" : "suspended";
       // The holder learns of the end of the session or the client from the client's state.
       return isCode(error, "NONODE") ? "deleted" : undefined;

@@ -5,7 +5,10 @@ import { isConnectionLost, retry } from "../shared/retry.ts";
 
 // These are fractions of the session's timeout, counted from the sending of the last write that a quorum has committed.
 // docs/internals/session-leases.md has the argument.
-/** When the next write is sent. It does not wait for the previous one, which may take two flushes of a slow disk. */
+/**
+ * When the next *renewal* is sent, a write that changes nothing. It does not wait for the reply to the previous one,
+ * which may take two flushes of a slow disk.
+ */
 const RENEWAL = 1 / 10;
 /** When a hold ends if its client is disconnected. */
 const DISCONNECTED = 1 / 4;
@@ -27,17 +30,27 @@ export interface GraceMember {
 const byConnection = new WeakMap<object, Grace>();
 
 /**
- * Decides how long the holds of one session may outlast its connection. It relies only on writes, because a server can
- * answer everything else without a quorum. If the program writes too rarely, it sends a write that changes nothing.
+ * Decides how long the holds of one session may outlast its connection
+ * (docs/internals/session-leases.md#holds-that-outlast-their-connection).
+ *
+ * A hold must end before its session can expire, or the lock would have two holders. Replies to reads and pings do not
+ * show that the session is safe, because a server that is cut off from the quorum goes on sending them. A committed
+ * write does: no leader expires the session within one timeout after that write was sent. All limits therefore count
+ * from the last such write. If the program writes too rarely, this class sends a write that changes nothing.
  */
 export class Grace {
   readonly #client: Client;
   readonly #members = new Set<GraceMember>();
-  /** Until then the holds may rely on the server's lease, as with "stop", because they may have no recent write. */
+  /**
+   * A hold that has waited for its turn may have no recent write. Until this time, and while the client stays
+   * connected, the holds rely on the server's lease instead, as they do with "stop".
+   */
   #firstWriteByMs: number;
   /** When the last renewal was sent, unless it was lost with its connection. */
   #sentMs = Number.NEGATIVE_INFINITY;
-  /** When the last successful renewal was sent. The client samples writes, so it may have missed that one. */
+  /**
+   * When the last successful renewal was sent. The client times only some of its writes, and may have missed this one.
+   */
   #renewedMs = Number.NEGATIVE_INFINITY;
   /** When the last rejected renewal of this connection was sent. */
   #deniedMs = Number.NEGATIVE_INFINITY;
@@ -64,7 +77,10 @@ export class Grace {
     byConnection.delete(this.#client.connectionKey);
   }
 
-  /** "stop" would have ended the holds now, so from here on only a write justifies them. */
+  /**
+   * Records a disconnection. The server's lease protects a holder only by closing its connection, so the two exceptions
+   * that rely on the lease end here. From now on, only a committed write keeps the holds.
+   */
   disconnected(): void {
     this.#firstWriteByMs = this.#deniedMs = Number.NEGATIVE_INFINITY;
   }
@@ -102,7 +118,10 @@ export class Grace {
     this.#proceed();
   }
 
-  /** Renews if that is due, and sets the timer. It wakes at both limits, so a change of state need not reset it. */
+  /**
+   * Sends a renewal if one is due, and sets the timer. The timer fires at the limit for a disconnected client and at
+   * that for a connected one, so it need not be reset when the client's state changes.
+   */
   #proceed(): void {
     this.#cancelTick?.();
     const [member] = this.#members;
@@ -130,17 +149,23 @@ export class Grace {
     this.#proceed();
   }
 
-  /** The denial may concern only this member's path, so another one is used next. */
+  /**
+   * Records a rejected renewal. The cause may be an ACL or a rule on this member's path, so the next renewal uses the
+   * path of another member.
+   */
   #denied(member: GraceMember, sentMs: number): void {
-    // A client whose server is cut off fills up, and then rejects the renewals behind the one that is stuck.
+    // A rejection lifts the limit for a connected client, so it counts only if no earlier renewal is pending. If the
+    // server is cut off, a renewal gets stuck, the client's pending calls reach their limit, and the client itself
+    // rejects the later renewals. Counting those would keep the hold just when it must end.
     if (Math.min(...this.#pendingMs) >= sentMs) this.#deniedMs = sentMs;
     if (this.#members.delete(member)) this.#members.add(member);
   }
 }
 
 /**
- * Waits for a quorum before a lost hold is resumed. An Apache leader that is cut off accepts the session and still shows
- * the znode, even after the other servers have passed the lock on. A rejection leaves the hold to the lease.
+ * Waits until a quorum has committed a write, before a lost hold is resumed. Reading the znode would not be enough: an
+ * Apache leader that is cut off accepts the session and still shows the znode, even after the other servers have passed
+ * the lock on. If the write is rejected, for example by an ACL, the hold resumes and relies on the server's lease.
  */
 export async function awaitQuorum(client: Client, heldPath: string, deadline: Deadline): Promise<void> {
   try {
@@ -151,6 +176,6 @@ export async function awaitQuorum(client: Client, heldPath: string, deadline: De
 }
 
 function commitNothing(client: Client, heldPath: string, options: CallOptions): Promise<unknown> {
-  // The hold's own znode could be deleted just before the check arrives.
+  // The check names the parent, because the hold's own znode could be deleted just before the check arrives.
   return client.multi([op.check(parentOf(heldPath)!)], { ...options, retry: false });
 }

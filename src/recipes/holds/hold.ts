@@ -58,6 +58,7 @@ export class Hold implements AsyncDisposable {
   #grace: { readonly shared: Grace; readonly member: GraceMember } | undefined;
   /** @internal Called before the last release gives up the znode. */
   onReleased: () => void = () => {};
+  /** How many calls of {@link release} it takes to end this hold. It is 0 once the hold has ended. */
   #depth = 1;
   /** The holds on this znode that have not been released. There are several after {@link renew}. */
   #sharing = { count: 1 };
@@ -235,6 +236,11 @@ export class Hold implements AsyncDisposable {
     this.lose(reason);
   }
 
+  /**
+   * Ends the hold if the client's session no longer justifies it. It reads the client's state and the clock directly.
+   * After a pause of the process, the session may have expired before any timer or socket event has run, and a holder
+   * that waited for those would go on working while another client has the lock.
+   */
   #probe(): void {
     const { state } = this.#client;
     if (!this.isOurSession) this.lose(state === "closed" || state === "authFailed" ? "closed" : "expired");
@@ -249,6 +255,7 @@ export class Hold implements AsyncDisposable {
     else if (!this.#outlasts(state)) this.lose("suspended");
   }
 
+  /** Whether `onSuspended` lets the hold continue while the client is in this state. */
   #outlasts(state: ClientState): boolean {
     if (this.#grace !== undefined) return this.#grace.shared.covers(state === "connected");
     return state !== "suspended" || this.#options.onSuspended === "keep";

@@ -21,8 +21,10 @@ export interface OwnedZnodeOptions {
 }
 
 /**
- * Creates a znode exactly once. After a lost reply it searches for the GUID before retrying. If the call times out or
- * is aborted, any znode that it created is deleted in the background.
+ * Creates a znode exactly once. After a lost reply, it searches for the GUID before it tries again. A second znode
+ * would belong to a live session but to no caller, so nobody would release it, and it would block a lock until the
+ * session ends. For the same reason, if the call times out or is aborted, any znode that it has created is deleted in
+ * the background.
  */
 export async function createOwned(
   client: Client,

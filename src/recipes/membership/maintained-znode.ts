@@ -7,7 +7,11 @@ import { type KnownZnode, writeTo } from "../shared/writes.ts";
 import { type MaintainedZnodeOptions, PathOwner, type ZnodeUser } from "./path-owner.ts";
 import { WantedData } from "./wanted-data.ts";
 
-/** One `PersistentNode`'s handle on the {@link PathOwner} of its path. */
+/**
+ * One `PersistentNode`'s handle on the {@link PathOwner} of its path. A *run* is the background work of one start: it
+ * joins the owner, has the znode created again whenever it disappears, and leaves the owner when it is stopped.
+ * {@link ZnodeUser} describes the public fields.
+ */
 export class MaintainedZnode implements ZnodeUser {
   readonly lifecycle: Lifecycle;
   readonly options: MaintainedZnodeOptions;
@@ -20,9 +24,9 @@ export class MaintainedZnode implements ZnodeUser {
   reportedZxid: Zxid | undefined;
   readonly #client: Client;
   readonly #path: string;
-  /** The latest run. Its signal is aborted when it is told to stop, which is before it has left its owner. */
+  /** The latest run. Its signal is aborted as soon as it is told to stop, and it leaves its owner a little later. */
   #run: { readonly owner: PathOwner; readonly signal: AbortSignal } | undefined;
-  /** The owner that this handle was the last to leave. */
+  /** An owner whose last user was this handle, so that this handle has to remove the znode. */
   #leftover: PathOwner | undefined;
 
   constructor(client: Client, path: string, lifecycle: Lifecycle, options: MaintainedZnodeOptions) {
@@ -41,7 +45,7 @@ export class MaintainedZnode implements ZnodeUser {
     return this.isRunning && this.#znode !== undefined;
   }
 
-  /** Whether the recipe was closed, and has left its znode. */
+  /** Whether the recipe has been closed with `onClose: "leave"`, and its znode still exists as far as it knows. */
   get isLeftInPlace(): boolean {
     return this.lifecycle.state === "closed" && this.#znode !== undefined;
   }
@@ -90,7 +94,7 @@ export class MaintainedZnode implements ZnodeUser {
         ? owner.forget(owner.znode)
         : owner.markUnconfirmed(),
     );
-    // Until the znode has existed, a denial is the result of `start`.
+    // Until the znode has existed, a denied request is not retried, so that `start` rejects with that error.
     const isFinal = (): boolean => !this.hasExisted;
     try {
       for (;;) {
@@ -102,9 +106,10 @@ export class MaintainedZnode implements ZnodeUser {
       stopWatching();
       if (owner.leave(this)) {
         this.#leftover = owner;
-        // Once the start has succeeded, only `close` may delete a persistent znode. That call reports its own error.
+        // If the work fails after a successful start, a persistent znode stays, because only `close` may delete it. An
+        // error of the removal is reported here unless `close` has caused it, which rejects with that error itself.
         const { state } = lifecycle;
-        // An error of this loop has not reached the lifecycle yet.
+        // If the loop above has thrown by itself, the lifecycle is not yet `failed`, but the signal is not aborted.
         const hasFailed = state === "failed" || !signal.aborted;
         if (!hasFailed || !this.hasExisted || options.mode === "ephemeral")
           this.remove().catch((error) => state === "closed" || lifecycle.report(error));
@@ -122,6 +127,7 @@ export class MaintainedZnode implements ZnodeUser {
     }
   }
 
+  /** Waits until the znode exists, and writes the newest data. If the znode is gone, it waits for the next one. */
   async #write(newest: () => Data, deadline: Deadline): Promise<void> {
     const send = (options: CallOptions) => this.#client.set(this.#path, newest(), options);
     for (;;) {

@@ -38,16 +38,24 @@ export interface ZnodeUser {
   readonly data: WantedData;
   readonly wakeup: Wakeup;
   readonly isRunning: boolean;
+  /** Whether the znode is persistent, and stays when this user is closed. */
   readonly outlastsClose: boolean;
+  /** Whether this user's data is written to a znode that exists already. */
   readonly replacesData: boolean;
-  /** Whether the data is only the initial value of a znode that outlasts `close`, and so replaces nothing. */
+  /**
+   * Whether the program has called `PersistentNode.start` itself, rather than through another recipe. If the znode also
+   * outlasts `close`, the data is then only its initial value, and does not replace that of an existing znode.
+   */
   readonly isDataInitial: boolean;
+  /** Whether the znode has existed at any time during this user's current run. */
   hasExisted: boolean;
   /** Whether the start may have replaced a znode or its data, or created a znode that it cannot delete. */
   isIrreversible: boolean;
-  /** The first znode of another session that this run found, and the last one that was reported. */
+  /** The czxid of the first znode of another session that this run has found. */
   firstForeignZxid: Zxid | undefined;
+  /** The czxid of the last znode that was reported to `onWarning`, so that each is reported once. */
   reportedZxid: Zxid | undefined;
+  /** Whether this user wants an ephemeral znode, and this one does not belong to the client's current session. */
   isForeign(stat: Stat): boolean;
 }
 
@@ -74,8 +82,11 @@ type Mode = MaintainedZnodeOptions["mode"];
 const OWNERS = { ephemeral: new PathMap<PathOwner>(), persistent: new PathMap<PathOwner>() };
 
 /**
- * Creates, adopts and removes one znode for all objects of a client that maintain it, because the server cannot tell
- * them apart. The newest user decides the data, and the znode goes with the last one. An owner is never used again.
+ * Creates, adopts and removes one znode on behalf of all objects of a client that maintain it, its *users*. They share
+ * one session, so the server cannot tell whose znode it is. If each acted alone, closing one would delete the znode of
+ * the others.
+ *
+ * The newest user decides the data. When the last user leaves, the znode is removed and this owner is never used again.
  */
 export class PathOwner {
   readonly #client: Client;
@@ -119,7 +130,7 @@ export class PathOwner {
     return this.#state === "present" || this.#state === "unconfirmed" ? this.#last : undefined;
   }
 
-  /** Records that the watch may miss a change. */
+  /** Records that the znode may have changed unnoticed, so that it must be read again before it is relied on. */
   markUnconfirmed(): void {
     if (this.#state === "present") this.#enter("unconfirmed");
   }
@@ -131,7 +142,8 @@ export class PathOwner {
 
   /** Creates the znode if needed and watches it. Ends without a znode if another session owns the path. */
   ensure(user: ZnodeUser, deadline: Deadline): Promise<void> {
-    // Taking turns also keeps an earlier owner's removal from deleting the znode after this one has adopted it.
+    // The steps for one path run one at a time. Otherwise the removal by an earlier owner could delete the znode after
+    // this owner has adopted it.
     return inTurn(this.#client, this.#path, deadline, async () => {
       invariant(this.#users.includes(user), "only a user ensures the znode");
       for (;;) {
@@ -156,7 +168,8 @@ export class PathOwner {
     if (users.length === 0) {
       OWNERS[this.#mode].delete(this.#client, this.#path);
       this.markUnconfirmed();
-      // An ephemeral znode stays with the objects that maintain it as such.
+      // A persistent user may have adopted an ephemeral znode that other objects of this client maintain. That znode
+      // stays, because deleting and recreating it would show watchers a departure.
       const heir = OWNERS.ephemeral.get(this.#client, this.#path);
       if (heir !== undefined && this.#last?.stat.ephemeralOwner?.isZero() === false) {
         heir.#replaceDataOf(user);
@@ -164,13 +177,17 @@ export class PathOwner {
       }
       return !user.outlastsClose && (this.#last ?? this.#created) !== undefined;
     }
-    // An older user has not written its data while this one decided it, and must not do so later.
+    // The older users did not write their data while this user decided it. Those pending writes are dropped, so that
+    // only `#replaceDataOf` decides whether the data changes now.
     if (wasNewest && user.hasExisted) this.#unwritten.clear();
     if (wasNewest) this.#replaceDataOf(user);
     return false;
   }
 
-  /** The data of a user that has left goes as the znode would, unless it is meant to outlast that user. */
+  /**
+   * Has the newest remaining user write its own data, so that the data of `user` disappears as its znode would have.
+   * Nothing is written if either user has `onClose: "leave"`, or if the remaining user was given no data.
+   */
   #replaceDataOf(user: ZnodeUser): void {
     const successor = this.#users.at(-1)!;
     if (user.outlastsClose || successor.outlastsClose || !successor.options.hasData) return;
@@ -199,6 +216,7 @@ export class PathOwner {
     this.#state = state;
   }
 
+  /** Records that the znode exists and is ours, and warns if another process seems to maintain the same name. */
   async #adopt(user: ZnodeUser, stat: Stat, deadline: Deadline): Promise<void> {
     deadline.check();
     this.#created = undefined;
@@ -206,8 +224,9 @@ export class PathOwner {
     this.#enter("present");
     user.hasExisted = true;
     for (const { lifecycle } of this.#users) lifecycle.notify();
-    // Any process may write to the znode of a plain `PersistentNode`. No session owns a persistent registration, so a
-    // second process with its id shows only by replacing the data.
+    // The rest concerns persistent registrations, such as those of `ServiceDiscovery`. No session owns their znode, so
+    // a second process with the same id can be recognised only by the data that it writes. A plain `PersistentNode` is
+    // not checked, because any process may write to its znode.
     if (this.#mode === "ephemeral" || user.isDataInitial || this.#users.length > 1) return;
     if (stat.version === 0 || stat.czxid === user.reportedZxid) return;
     const isOwn = user.data.recogniser();
@@ -220,8 +239,9 @@ export class PathOwner {
   }
 
   /**
-   * Only the znode found at the start is replaced, or our own from an earlier session. Two processes that always
-   * replaced each other would write without end.
+   * Whether a znode of another session may be replaced. If not, the wait is reported once. With `onForeign: "replace"`,
+   * only the znode that was found at the start is replaced, or our own from an earlier session. Two processes that
+   * always replaced each other's znode would write without end.
    */
   #mayReplace(user: ZnodeUser, { czxid }: Stat): boolean {
     const wasOurs = czxid === this.#last?.stat.czxid;
@@ -233,7 +253,10 @@ export class PathOwner {
     return false;
   }
 
-  /** The caller reads the path again afterwards, which also shows what a lost reply or another client has done. */
+  /**
+   * Creates the znode, or replaces a foreign one. The caller reads the path again afterwards, which also shows the
+   * result if the reply was lost or another client was faster.
+   */
   async #create(user: ZnodeUser, replaces: boolean, deadline: Deadline): Promise<void> {
     const path = this.#path;
     const { options } = deadline;
@@ -289,8 +312,12 @@ export class PathOwner {
   }
 
   /**
-   * After an unanswered create, a persistent znode counts as ours only if it is exactly what we sent. If a twin has made
-   * it, no data is lost, and the twin creates it again. After an answered create, `close` deletes it whatever it holds.
+   * Deletes the znode if it is ours. That is in doubt if a create was sent and the znode has not been read since,
+   * because another process may have created it first, and its data must not be deleted.
+   *
+   * An ephemeral znode is ours if our session owns it. A persistent znode is ours if the reply to our create has named
+   * it and `close` asks for the removal. Otherwise it must be unchanged, and hold exactly the data that we sent. If
+   * another process has created such a znode, deleting it loses no data, and that process creates it again.
    */
   async #remove(user: ZnodeUser, deadline: Deadline): Promise<void> {
     const [client, path, last, created] = [this.#client, this.#path, this.#last, this.#created];

@@ -44,10 +44,17 @@ export class PersistentNode implements AsyncDisposable {
   readonly #znode: MaintainedZnode;
   readonly #work: Work;
   readonly #isPersistent: boolean;
+  /**
+   * Whether the last `start` has timed out or was aborted. Such a start is undone, but `created`, `setData` or a znode
+   * of another session resumes it.
+   */
   #wasStartCancelled = false;
-  /** The deadlines of the pending calls of `created` and `setData`. */
+  /** The deadlines of the calls of `created` and `setData` that are waiting for the znode. */
   readonly #pendingCalls = new Set<Deadline>();
-  /** The pending updates of a znode that outlasts `close`. */
+  /**
+   * The pending updates of a znode that stays after `close`. They are not cancelled, and `close` waits for them
+   * briefly.
+   */
   readonly #lastingWrites = new Set<Promise<void>>();
 
   constructor(client: Client, path: string, options: PersistentNodeOptions = {}) {
@@ -71,10 +78,12 @@ export class PersistentNode implements AsyncDisposable {
     const deadline = startDeadline(`creating ${this.path}`, options, "PersistentNode.start");
     this.#znode.isDataInitial = true;
     try {
+      // If a cancelled start has been resumed in the background, this call waits for it instead of being a misuse.
       const hasResumed = this.#wasStartCancelled && this.#lifecycle.state === "running";
       await (hasResumed ? this.created(options) : this[OPEN](deadline));
       return this;
     } catch (error) {
+      // The start has been undone. It is resumed if another call waits for the znode, or if another session owns it.
       if (error instanceof DeadlineError || error instanceof AbortedError) {
         this.#wasStartCancelled = true;
         if ([...this.#pendingCalls].some(isActive)) this.#resume();
@@ -84,7 +93,9 @@ export class PersistentNode implements AsyncDisposable {
     }
   }
 
-  /** @internal The start of the recipes that are built on this one. It is always undone if it rejects. */
+  /**
+   * @internal Starts the node for a recipe that is built on it. Unlike `start`, it is never resumed after it rejects.
+   */
   async [OPEN](deadline: Deadline): Promise<void> {
     this.#wasStartCancelled = false;
     await this.#lifecycle.open(
@@ -95,7 +106,9 @@ export class PersistentNode implements AsyncDisposable {
     );
   }
 
-  /** @internal Undoes that start in the background. Returns false if it has replaced something for good. */
+  /**
+   * @internal Undoes `OPEN` in the background. Returns false if the start may have made a change that cannot be undone.
+   */
   [RESET](): boolean {
     this.#lifecycle.reset();
     this.#lifecycle.notify();
@@ -121,9 +134,11 @@ export class PersistentNode implements AsyncDisposable {
     const deadline = startDeadline(`setting ${this.path}`, options, "PersistentNode.setData");
     const znode = this.#znode;
     const write = (limit: Deadline) => znode.setData(ownData(data), limit);
+    // The node is closed, but its znode has stayed and can still be updated.
     if (znode.isLeftInPlace) return write(deadline);
     if (!znode.exists) return this.#whileStarted(deadline, () => this.#lifecycle.call(deadline, write));
-    // An update just before `close` does not fail: its znode either goes, or stays and gets the data.
+    // A program may call `close` without awaiting this update, which must not reject then. If `close` deletes the
+    // znode, the update resolves without having an effect. If the znode stays, the update is completed.
     if (!znode.outlastsClose) return this.#lifecycle.unlessClosed(this.#lifecycle.call(deadline, write));
     const written = write(deadline);
     this.#lastingWrites.add(written);
@@ -146,7 +161,11 @@ export class PersistentNode implements AsyncDisposable {
     return this.close();
   }
 
-  /** Runs a call that needs the znode, and so resumes a start that times out before or during the call. */
+  /**
+   * Runs a call that needs the znode. It resumes a start that has been cancelled, and registers the call, so that a
+   * start that is cancelled during the call is resumed too. Otherwise the call would wait for a znode that nobody
+   * creates.
+   */
   async #whileStarted(deadline: Deadline, call: () => Promise<unknown>): Promise<void> {
     this.#resume();
     this.#pendingCalls.add(deadline);
@@ -157,7 +176,10 @@ export class PersistentNode implements AsyncDisposable {
     }
   }
 
-  /** A standby process limits its `start`, and relies on taking over when the znode's owner ends. */
+  /**
+   * Resumes a cancelled start if another session owns the znode. A standby process calls `start` with a deadline, sees
+   * it time out, and relies on the node to take over when the other session ends.
+   */
   async #resumeIfForeign(): Promise<void> {
     if (this.#znode.isWaiting) return this.#resume();
     // The start may have ended before its first read.
@@ -167,12 +189,16 @@ export class PersistentNode implements AsyncDisposable {
     if (this.#znode.wouldWaitFor(stat)) this.#resume();
   }
 
+  /** Starts the background work again, if a cancelled start has stopped it. */
   #resume(): void {
     if (this.#wasStartCancelled && this.#lifecycle.state === "new") this.#lifecycle.start(this.#work);
   }
 }
 
-/** A call that was aborted together with the start is still pending for a moment. */
+/**
+ * Whether a pending call still waits. One that shares the start's signal or deadline has ended too, but stays in
+ * `#pendingCalls` for a moment, and must not resume the start.
+ */
 function isActive(deadline: Deadline): boolean {
   try {
     deadline.check();

@@ -48,16 +48,23 @@ export class PersistentTtlNode implements AsyncDisposable {
   readonly path: string;
   readonly #client: Client;
   readonly #options: Complete<typeof PERSISTENT_TTL_NODE.fields>;
-  /** Each start after `close` has a new one. */
+  /** A closed lifecycle cannot be started again, so each start after `close` replaces it. */
   #lifecycle: Lifecycle;
   /** Resolves when the last `close` has finished its removal. */
   #closed: Promise<unknown> | undefined;
   /** The container, once it has been refreshed. */
   #znode: KnownZnode | undefined;
-  /** The child after our last refresh, unless a later one may have been applied too. */
+  /**
+   * The Stat of the `touch` child after our last refresh. It is undefined if a later refresh may have been applied too.
+   * If the next refresh raises the version by more than one, another process refreshes the same znode.
+   */
   #touched: Stat | undefined;
+  /** The latest start. It is undefined until this object has been started, or has attempted a removal. */
   #starting: Promise<void> | undefined;
-  /** Set from our create of the container until its first refresh. It has the container once that has been read. */
+  /**
+   * Set between our create of the container and its first refresh, so that a failed start can remove the container.
+   * `stat` is set once the container has been read.
+   */
   #created: { stat?: Stat | null } | undefined;
   /** Whether `close` has asked for a removal that has not succeeded yet. Undefined before `close`. */
   #isRemovalDue: boolean | undefined;
@@ -118,7 +125,8 @@ export class PersistentTtlNode implements AsyncDisposable {
   }
 
   [Symbol.asyncDispose](): Promise<void> {
-    // The end of a scope is no request to remove another process's znode, or one that `close` has left.
+    // The end of a scope removes the znode only if this object has been started, and `close` has neither removed the
+    // znode nor chosen to let it expire. An object that was never started would remove another process's znode.
     return this.close((this.#isRemovalDue ?? this.#starting !== undefined) ? "now" : "byTtl");
   }
 
@@ -154,7 +162,7 @@ export class PersistentTtlNode implements AsyncDisposable {
       }
     } finally {
       stop();
-      // The server never deletes a container that has had no child, so a failed start must.
+      // The server never deletes a container that has never had a child, so a failed start must delete it.
       if (this.#znode === undefined) await this.#remove();
     }
   }
@@ -223,8 +231,9 @@ export class PersistentTtlNode implements AsyncDisposable {
     if (found === undefined) return;
     if (found.stat.czxid === this.#znode?.stat.czxid) return deleteSubtree(client, found, deadline);
     if (created === undefined) return;
-    // Another process may have created or adopted the container. So it goes only if it has nothing but our own child,
-    // or if nobody has used it.
+    // The container that we meant to create has not been refreshed, and another process may have created or adopted it.
+    // It is therefore deleted only if it is the one that we read after our create and has no child but `touch`, or if
+    // it has no children and its data has never been set.
     const attempts = [[op.delete(path, { version: 0 })]];
     if (found.stat.czxid === created.stat?.czxid)
       attempts.unshift([op.delete(childOf(path, TOUCH)), op.delete(path)]);
@@ -234,7 +243,7 @@ export class PersistentTtlNode implements AsyncDisposable {
         client.multi(txn, call),
       );
       const result = await deleted.catch(ignoreCode("NOTEMPTY", "BADVERSION"));
-      // Both results can mean that only the child is missing.
+      // The txn also fails with NONODE if only the `touch` child is missing, so the next attempt is still needed.
       if (result !== "gone" && result !== "uncertain") return;
     }
   }

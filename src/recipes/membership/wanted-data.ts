@@ -3,7 +3,10 @@ import { type Data, ZooKeeperError } from "../../client/index.ts";
 import { itemBytes } from "../queues/queue-layout.ts";
 import { outcomeOf } from "../shared/retry.ts";
 
-/** The data that a program wants in its znode, through overlapping and rejected updates. */
+/**
+ * The data that a program wants in its znode. Updates can overlap or be rejected, and the znode can be created again at
+ * any time. Every write therefore sends the data of the newest update that has not been rejected.
+ */
 export class WantedData {
   /** The data of rejected updates that may have reached the znode, until an undo or a later update replaces it. */
   rejected: Data[] = [];
@@ -18,7 +21,10 @@ export class WantedData {
     return this.#versions.at(-1)!.data;
   }
 
-  /** Returns the newest data. If its own update is not the sender, that can no longer claim to have had no effect. */
+  /**
+   * Returns the newest data for a write. If `sender` is not the update that this data belongs to, the data may reach
+   * the znode even if that update fails. Its error then gets the outcome "unknown".
+   */
   toSend(sender?: object): Data {
     const newest = this.#versions.at(-1)!;
     newest.isSentByOther ||= newest !== sender;

@@ -22,7 +22,10 @@ export interface KnownZnode {
   readonly stat: Pick<Stat, "czxid"> & Partial<Stat>;
 }
 
-/** Resolves with true when `work` settles, or with false after `graceMs` or as soon as the client is disconnected. */
+/**
+ * Waits for `work`, but for at most `graceMs`, and only while the client stays connected. Resolves with whether `work`
+ * has settled, and never rejects.
+ */
 export function settlesSoon(
   client: Client,
   work: Promise<unknown>,

@@ -17,16 +17,27 @@ export class VoteCount {
   transaction: KnownZnode | undefined;
   readonly #client: Client;
   readonly #path: string;
-  /** The votes by path. A site is never removed, or deleting its znode would make the other votes unanimous. */
+  /**
+   * The vote of each site, by the path of its znode. It is "" if the site has not voted, and undefined if the znode is
+   * missing or has not been read. A site is never removed from this map: if the znode of a site that has not agreed
+   * were deleted, the remaining votes would look unanimous, and the transaction would commit.
+   */
   readonly #votes = new Map<string, string | undefined>();
-  /** The version of each vote when it was read. */
+  /** The version of each site's znode when it was read. The txn that stores a commit checks these versions. */
   readonly versions = new Map<string, number>();
   /**
-   * Whether another coordinator may have committed the transaction. Its deletion looks the same as
-   * `forget` after a commit, unless a site's watch has shown that the site was deleted before it voted.
+   * Whether another coordinator may have committed the transaction. This matters when the transaction's znode has
+   * disappeared: somebody may have deleted it before a decision, or a coordinator may have committed it and called
+   * `forget`. In the second case, storing "abort" would give one transaction two decisions. A commit is ruled out only
+   * if a site's znode is known to have been deleted before that site voted.
    */
   mayBeCommitted = true;
-  /** The sites without a vote whose next event can show that. After a reconnect, `deleted` can hide an earlier vote. */
+  /**
+   * The sites that had not voted when they were read, and whose watch has not fired since. If the next event of such a
+   * site is `deleted`, it has never voted, because a vote would have fired the watch first. That holds only within one
+   * connection: after a reconnect, a vote and a deletion are reported as one `deleted` event. The set is therefore
+   * cleared whenever the client's state changes, and those sites are read again.
+   */
   readonly #unvoted = new Set<string>();
   #isListed = false;
 
@@ -35,6 +46,7 @@ export class VoteCount {
     this.#path = path;
   }
 
+  /** Waits until one site has voted to abort, or all have voted to commit. */
   result(deadline: Deadline, isSuccessor: IsSuccessor): Promise<"commit" | "abort"> {
     let current: Wakeup | undefined;
     this.#unvoted.clear();
@@ -47,7 +59,8 @@ export class VoteCount {
       wakeup.onEvent = this.#onEvent;
       if (!this.#isListed || !wakeup.isUnchanged(this.#path)) {
         const children = await this.#list(deadline, wakeup);
-        // Storing this result reads the earlier decision instead, or rejects for a later transaction.
+        // The transaction has been decided, or replaced by a later one with the same path. This "abort" is never
+        // stored: the caller then finds and returns the existing decision, or rejects because its transaction is gone.
         if (children.includes("decision") || (this.transaction && isSuccessor(this.transaction)))
           return "abort";
         if (this.#votes.size === 0) throw new MisuseError(`${this.#path} has no sites: call begin first`);
