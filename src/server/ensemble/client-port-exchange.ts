@@ -10,8 +10,9 @@ const NO_LEADER = -1;
 export type ClientPorts = Pick<ListedMember, "port" | "securePort">;
 
 /**
- * The message with which a member announces its client ports once on each election link. Returns undefined if tools can
- * do without: its server line has the port, or it has a host of its own and presumably the same port as the others.
+ * The message with which a member announces its client ports once on each election link, so that tools can find them.
+ * Returns undefined if tools do not need it: either the member's server line has the port, or the member has a host of
+ * its own, and presumably uses the same port as the others.
  */
 export function encodeClientPorts({
   clients,

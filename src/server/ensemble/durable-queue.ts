@@ -17,6 +17,7 @@ export interface DurableQueueOptions {
 }
 
 interface Item {
+  /** The entry waits until the log is durable up to this zxid. */
   readonly barrier: Zxid;
   readonly generation: number;
   readonly work: DurableWork;
@@ -25,12 +26,13 @@ interface Item {
 const NOTHING = 0 as Zxid;
 
 /**
- * Makes sure that a server acknowledges only what is on its disk. There is one entry for each Ready, handled strictly
- * in order. An entry runs when the log is durable up to its last append. It then stores its configurations and epochs,
- * sends its packets, and performs its jobs.
+ * Makes sure that a server acknowledges only what is on its disk. A leader commits a write once a quorum has
+ * acknowledged it. If an ACK left before its txn was flushed, a power failure could lose a write that a client has seen
+ * succeed. An epoch that was acknowledged and then forgotten could likewise give two leaders a quorum.
  *
- * An entry with only packets, such as a follower's ACK, needs no promise. All packets that one log write releases are
- * sent together.
+ * There is one entry for each Ready, handled strictly in order. An entry runs when the log is durable up to its last
+ * append. It then stores its configurations and epochs, sends its packets, and performs its jobs. An entry with only
+ * packets, such as a follower's ACK, runs synchronously, so all packets that one log write releases are sent together.
  */
 export class DurableQueue {
   readonly #options: DurableQueueOptions;
@@ -39,7 +41,10 @@ export class DurableQueue {
   /** The entry that is being performed. It never rejects. */
   #inProgress: Promise<void> = Promise.resolve();
   #isStopped = false;
-  /** A job can truncate the log, so zxids may go back. They are compared only within one generation. */
+  /**
+   * Counts the entries with jobs. A job can truncate the log, after which a zxid that was durable before says nothing
+   * about new appends. Zxids are therefore compared only within one generation.
+   */
   #generation = 0;
   #appended: Zxid = NOTHING;
   #durable: Zxid = NOTHING;
@@ -49,7 +54,7 @@ export class DurableQueue {
     this.#options = options;
   }
 
-  /** Entries that wait. */
+  /** The number of entries that wait. */
   get size(): number {
     return this.#items.length;
   }

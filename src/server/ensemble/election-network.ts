@@ -217,7 +217,11 @@ export class ElectionNetwork {
     return undefined;
   }
 
-  /** A server of another ensemble can have the same id, so the dialer must also announce the member's name. */
+  /**
+   * Remembers the address from which a member has dialled, as a fallback for its name (`SourceAddresses`). A server of
+   * another ensemble can have the same id, so the address counts only for host names that the dialler has announced
+   * too.
+   */
   #noteSource({ sid, addresses }: InitialMessage, { remote }: NetLink): void {
     const hostsOf = (id: number): string[] => this.#addressesOf(id).map(({ host }) => host);
     const allHosts = this.#view?.committed.servers.flatMap(({ id }) => hostsOf(id)) ?? [];

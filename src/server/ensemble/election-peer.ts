@@ -62,8 +62,9 @@ export class ElectionPeer {
   #announcedOn: NetLink | undefined;
   /** How many notifications were sent on the link since the last one arrived. */
   #sentWithoutReply = 0;
-  /** The links dialed since the last notification arrived, and those among them with nothing to send. */
+  /** The number of links that were dialled since the last notification arrived. */
   #dialsWithoutReply = 0;
+  /** How many of those links opened while this server had no notification to send. */
   #silentDials = 0;
   /** A broken link is redialed only once per notification, because the next link may break as well. */
   #hasRedialed = false;
@@ -116,7 +117,6 @@ export class ElectionPeer {
     this.#isNewestWritten = false;
   }
 
-  /** Looks for the peer at these addresses. */
   dial(addresses: readonly Endpoint[]): void {
     this.#race.run(addresses);
   }

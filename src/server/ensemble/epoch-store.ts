@@ -8,8 +8,13 @@ import { type FileContent, StagedFiles } from "../../storage/directory/staged-fi
 import type { SafetyFiles } from "./safety/safety-files.ts";
 
 /**
- * Stores a member's epochs and lineage. Each file is staged before it is needed, so a leader change waits for three
- * flushes in series, as Apache's does: the leader's acceptedEpoch, a follower's, and then currentEpoch on both.
+ * Stores a member's epochs and lineage. `acceptedEpoch` is the member's promise not to follow a leader of an earlier
+ * epoch, and `currentEpoch` says whose history it has. `DurableQueue` acknowledges neither before it is on disk.
+ *
+ * These writes delay every leader change, so each file is *staged*: its expected content is flushed to a temporary file
+ * in advance, and storing it then takes only a rename and a flush of the directory. A wrong prediction costs only time.
+ * A leader change thus waits for three flushes in series, as Apache's does: the leader's acceptedEpoch, a follower's,
+ * and then currentEpoch on both.
  */
 export class EpochStore {
   readonly #files: StagedFiles;
@@ -23,24 +28,29 @@ export class EpochStore {
     this.#peer = peer;
   }
 
-  /** Prepares for the next election. */
+  /** Stages the epoch that the next leader will probably propose, which is one above this member's `acceptedEpoch`. */
   stageNextEpoch(): void {
     this.#stage(epochFile("acceptedEpoch", this.#nextEpoch));
   }
 
-  /** A member that has missed an epoch learns from a candidate's which one comes next. */
+  /**
+   * Corrects the staged `acceptedEpoch` when a vote shows a candidate's epoch. If that is higher than this member's,
+   * the member has missed an epoch, and the next leader will probably propose the one after the candidate's.
+   */
   candidateSeen(epoch: number): void {
     if (epoch > this.#peer.acceptedEpoch && epoch < EPOCH_MAX)
       this.#stage(epochFile("acceptedEpoch", epoch + 1));
   }
 
   async store({ accepted, lineage, current }: NonNullable<PeerReady["epochs"]>): Promise<void> {
+    // The lineage and `currentEpoch` are stored after the synchronisation. They are staged now, beside this flush.
     if (accepted !== undefined) {
       this.#stage(this.#lineageFile(lineage ?? this.#peer.lineage!.latest));
       this.#stage(epochFile("currentEpoch", accepted));
       await this.#files.replace([epochFile("acceptedEpoch", accepted)]);
     }
     this.stageNextEpoch();
+    // The lineage is replaced first, because a start ignores a lineage that is older than `currentEpoch`.
     const files: FileContent[] = [];
     if (lineage !== undefined) {
       await this.#safetyFiles.removeStandaloneRecord();
@@ -50,7 +60,7 @@ export class EpochStore {
     if (files.length > 0) await this.#files.replace(files);
   }
 
-  /** Performs one flush for the machine to time. It never rejects. */
+  /** Flushes a staged file, so that the state machine can measure how long the disk takes. It never rejects. */
   async probe(): Promise<void> {
     await this.#files.stage(epochFile("currentEpoch", this.#nextEpoch));
   }

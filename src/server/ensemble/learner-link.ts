@@ -42,7 +42,9 @@ const PACKET_PROGRESS_MS = 100;
 type Mutable<T> = { -readonly [K in keyof T]: T[K] };
 
 /**
- * One link between a learner and its leader. It turns incoming bytes into inputs for the machine, and sends packets.
+ * One link between a learner and its leader, at either end. It turns incoming bytes into inputs for the machine, and
+ * sends packets. A link that this server has accepted from a learner has a positive id, and one that it has dialled has
+ * a negative id.
  */
 export class LearnerLink implements NetLinkHandler {
   readonly id: LinkId;
@@ -69,7 +71,8 @@ export class LearnerLink implements NetLinkHandler {
     this.outbox = new LinkOutbox({
       ...context,
       net,
-      // A learner forwards only requests that it holds anyway, so leaving its leader would free nothing.
+      // The link to a leader has no limit in bytes. It carries only requests that this learner keeps in memory anyway,
+      // so closing it would free nothing.
       limits: id > 0 ? context.limits : { ...context.limits, bytesMax: Number.POSITIVE_INFINITY },
       progress: () => this.#progress(),
       snapshotSent: () => this.#reportSoon({ kind: "snapshotSent", link: id }),

@@ -10,12 +10,15 @@ const TREE_HEAP_BYTES_PER_PACKET = 256;
 const PACKETS_MIN = 100_000;
 const WINDOW_BYTES_MAX = 4 * MIB;
 
-/** The limits of the output of one link. All learners of a kind share the packets that are queued for them. */
+/**
+ * The limits of the output of one link. Links to learners of one kind queue the same packet objects, so the memory does
+ * not grow with their number.
+ */
 export interface LinkLimits {
   /** How much may wait for the peer before its link is closed. */
   readonly bytesMax: number;
   readonly packetsMax: number;
-  /** How much the socket gets at a time. TLS copies that for each link. */
+  /** How many bytes are passed to the socket at a time. They are not shared, because TLS copies them for each link. */
   readonly windowBytes: number;
 }
 

@@ -13,7 +13,10 @@ import { TxnWalk } from "./txn-walk.ts";
 const SLICE_BYTES = 64 * 1024;
 /** Encoding pauses while more than this is waiting for the network. */
 const AHEAD_BYTES_MAX = 256 * 1024;
-/** A read of the log that takes longer may hang, and would then hang again in each further attempt of the learner. */
+/**
+ * A read of the log that takes longer than this is reported to `logFailed`, so that learners get a snapshot instead.
+ * The read may hang, and would then hang again each time that the learner reconnects.
+ */
 const READ_MS_MAX = 5000;
 
 /** What a link has sent, and what waits to be sent on it. */
@@ -129,7 +132,11 @@ export class LinkOutbox {
     this.#sendQueued();
   }
 
-  /** What the socket has is not counted, because pacing limits it. A single value may exceed a small machine's limit. */
+  /**
+   * Closes the link if too much waits for the peer, so that one slow learner cannot exhaust this server's memory. Bytes
+   * that the socket already has are not counted, because the window limits them. The limit is at least twice the
+   * largest packet, because on a small machine a single value could exceed it.
+   */
   #enforceLimits(): void {
     const { limits, uncommittedBytes, failed } = this.#options;
     const bytesMax = Math.max(limits.bytesMax, 2 * this.#largestBytes);
@@ -178,7 +185,10 @@ export class LinkOutbox {
     this.#state = "idle";
   }
 
-  /** How much a catch-up sends in this turn. A fixed amount would fall behind the writes of a busy server's turns. */
+  /**
+   * How many bytes a catch-up sends in this turn: `bytesMin`, and twice what has been queued since the last slice, up
+   * to the window. With a fixed amount, the queue of a busy server would grow faster than it is sent.
+   */
   #takeAllowance(bytesMin: number): number {
     const bytes = Math.min(this.#options.limits.windowBytes, bytesMin + 2 * this.#bytesSinceSlice);
     this.#bytesSinceSlice = 0;
@@ -195,7 +205,8 @@ export class LinkOutbox {
   #sendSlices(walk: Pick<SnapshotWalk, "writeNext">, done: () => void): void {
     const { net, progress, encoded } = this.#options;
     const bytes = this.#takeAllowance(SLICE_BYTES);
-    // This comes before the allocation, so that the slice is still young when it becomes garbage.
+    // `encoded` may collect the young generation. It is called before the next slice is allocated, because a slice that
+    // survived collections would move to the old generation, which only a full collection frees.
     encoded?.(this.#sliceBytes);
     const writer = new JuteWriter(bytes + 4096);
     const isDone = walk.writeNext(writer, bytes);
@@ -263,7 +274,11 @@ export class LinkOutbox {
   }
 }
 
-/** Returns the records that continue the log behind `after`. @throws Error if there is a gap */
+/**
+ * Returns the records that continue the log behind `after`. A learner that received a log with a gap would count as
+ * synchronised although it lacks committed txns.
+ * @throws Error if there is a gap
+ */
 function continuing(records: readonly LogRecord[], after: Zxid): LogRecord[] {
   const txns: LogRecord[] = [];
   for (const record of records) {

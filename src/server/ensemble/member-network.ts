@@ -41,7 +41,8 @@ export class MemberNetwork {
     this.#security = start.security;
     this.#config = config;
     this.#view = start.view;
-    // Another ensemble may listen at a member's source address.
+    // The address from which a member has connected may later belong to a server of another ensemble. It is dialled
+    // only if the server there has to prove its identity.
     const sources = authenticatesPeers(config) ? new SourceAddresses(ports.clock) : undefined;
     this.links = createLearnerLinks(context, storageManager, network, sources);
     this.#election = createElectionNetwork(context, sources);
@@ -136,7 +137,8 @@ function createLearnerLinks(
 ): LearnerLinks {
   return new LearnerLinks({
     ...ports,
-    // With one slice in each round of the admission, a learner could not synchronize while clients reconnect.
+    // While many clients connect, the ordinary timer allows one slice of work in each round of the admission. A learner
+    // could not synchronise at that pace, so these links use the timer for output.
     timer: ports.admission?.outputTimer ?? ports.timer,
     network,
     step,

@@ -58,7 +58,8 @@ export function connectMemberStorage(
     durable,
     epochs,
     inspection(inspection) {
-      // The learner hears nothing meanwhile. After `initLimit` it would start again, and never join.
+      // The learner hears nothing while the log is searched. If that took `initLimit`, it would reconnect, cause the
+      // same search, and never join. A slow search is therefore abandoned for a snapshot.
       const search = new AbortController();
       const cancel = ports.timer.after((initLimitTicks * config.sessions.tickTimeMs) / 2, () =>
         search.abort(new Error("that takes more than half of initLimit, so it gets a snapshot")),
@@ -71,8 +72,11 @@ export function connectMemberStorage(
 }
 
 /**
- * Returns the server whose tree may be written as a snapshot now. A read-only server shows txns that may never be
- * committed. A snapshot is fuzzy, so an observer without a log could not complete it.
+ * Returns the server whose tree may be written as a snapshot now, if there is one.
+ *
+ * A read-only server has applied txns that may never be committed, and a snapshot would make them permanent. An
+ * observer that keeps no log cannot save its tree either: the tree changes while a snapshot is written, so a start
+ * needs the log to make the snapshot consistent.
  */
 export function serverToSave(
   { server }: Pick<Peer, "server">,

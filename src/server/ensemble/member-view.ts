@@ -222,7 +222,7 @@ export class MemberView implements QuorumStatus {
   }
 }
 
-/** Nothing is checked: all addresses count as reachable. */
+/** Reports all addresses as reachable, because this server does not test them. */
 function everywhere(all: readonly string[]): MemberAddresses {
   return { all, reachable: all };
 }

@@ -3,10 +3,16 @@ import { isLoopback } from "../../base/hosts.ts";
 import type { Clock } from "../../base/ports.ts";
 import { type AddressCache, SERVER_ADDRESSES } from "../../transport/sockets/address-cache.ts";
 
-/** It outlasts the usual DNS caches. An address that the name still lacks by then is probably that of a gateway. */
+/**
+ * How long an address is kept, which is longer than DNS caches usually keep a name. If the member's name still does not
+ * resolve to the address by then, it is probably that of a gateway.
+ */
 export const SOURCE_KEPT_MS = 120_000;
 
-/** The addresses from which members have connected. A member that has moved is there before its name says so. */
+/**
+ * Remembers the addresses from which members have connected. A member that has moved to another machine connects from
+ * its new address before its name resolves to it, so that address is tried if those of the name fail.
+ */
 export class SourceAddresses {
   readonly #clock: Clock;
   readonly #names: Pick<AddressCache, "known">;

@@ -10,7 +10,10 @@ let collect: Collect | undefined;
 let isAllowed = false;
 let growingPercent = 0;
 
-/** Permits forced collections. Only a server that owns its process calls this, because they would pause a host. */
+/**
+ * Permits forced collections. Only a server that owns its process calls this, because a collection would also pause an
+ * application that embeds the server.
+ */
 export function allowForcedCollections(): void {
   isAllowed = true;
 }
@@ -23,16 +26,21 @@ export function collectGarbage(...options: Parameters<Collect>): void {
 }
 
 /**
- * By how much the heap may grow between two full collections, or 0 for V8's own choice. V8 derives that from the heap
- * alone, but counts new buffers towards it. A small heap beside large values would be collected every few megabytes.
- * A fixed percentage would let a large heap pile up garbage.
+ * The percentage by which the heap may grow between two full collections, or 0 to leave the choice to V8.
+ *
+ * V8 derives the permitted growth from the size of the heap alone, but counts new buffers towards it. A server with a
+ * small heap and large values would therefore run a full collection every few megabytes. The percentage is raised only
+ * in that situation, because a fixed high one would let a large heap pile up garbage.
  */
 export function heapGrowingPercent(heapBytes: number, bufferBytes: number, limitBytes: number): number {
   const multiple = Math.floor(Math.min(HEAP_GROWTH_BYTES_MAX, bufferBytes, limitBytes / 8) / heapBytes);
   return multiple >= 2 ? 100 * Math.min(multiple, 4) : 0;
 }
 
-/** Takes effect at the next full collection. It does nothing in an embedded server, or against the operator's flag. */
+/**
+ * Sets the result of {@link heapGrowingPercent}, which takes effect at the next full collection. It does nothing in an
+ * embedded server, or if the operator has set V8's flag.
+ */
 export function setHeapGrowth(percent: number): void {
   if (!isAllowed || percent === growingPercent) return;
   growingPercent = percent;

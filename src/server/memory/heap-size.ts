@@ -13,8 +13,9 @@ export function oldGenerationBytes(memoryBytes: number): number {
 }
 
 /**
- * V8 reports only the sum of both generations. The size of the young one depends on the version and the machine, but not
- * on the flags that set the old one.
+ * Derives the limit of the old generation from `heapBytes`, because V8 reports only the sum of both generations. A flag
+ * that sets the old generation gives the answer. Otherwise the young generation is estimated and subtracted: its size
+ * depends on the version of V8 and on the machine.
  */
 export function oldGenerationOf(heapBytes: number, flags: string, memoryBytes: number): number {
   const flag = (name: string): number => {

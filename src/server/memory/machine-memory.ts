@@ -2,7 +2,7 @@ import { totalmem } from "node:os";
 import { cgroupsOf, type ReadText } from "../../base/cgroups.ts";
 import { memoryLimits, readText } from "../../base/memory-limits.ts";
 
-/** Version 1 applies this limit only while the whole machine is short of memory. */
+/** A cgroup of version 1 applies this limit only while the whole machine is short of memory, so it is ignored. */
 const SOFT_LIMIT = "memory.soft_limit_in_bytes";
 
 /** The memory that this process can have: that of the machine, or the hard limit of its container. */

@@ -14,11 +14,16 @@ interface Level {
   readonly share: number;
   readonly heapShare: number;
 }
-/** Background work ends here. The rest is kept for bursts of client traffic and replication. */
+/**
+ * Above this level, background work is stopped. The remaining memory is for bursts of client traffic and replication.
+ */
 export const WORK_LEVEL: Level = { share: 0.85, heapShare: 0.75 };
 /** Above this, the process is about to be killed, so even clients have to give up memory. */
 export const CRITICAL_LEVEL: Level = { share: 0.92, heapShare: 0.85 };
-/** Garbage is collected from here on. A tree that is being replaced is garbage, and its successor grows quickly. */
+/**
+ * Above this level, garbage is collected even if no background work is running. When a follower receives a snapshot,
+ * its old tree is garbage while the new one grows quickly, so a collection at the critical level would come too late.
+ */
 const COLLECTION_LEVEL: Level = { share: WORK_LEVEL.share, heapShare: CRITICAL_LEVEL.heapShare };
 
 /** Each kind of work may always have this much, so that small queries and backups do not fail in a full process. */
@@ -49,22 +54,27 @@ interface Claim {
 }
 
 /**
- * The owner of a process's memory. It measures the process instead of adding up estimates, so the tree, sessions,
- * watches, buffers and fragmentation all count, and so do the kernel's socket buffers.
- * In a shortage it first collects garbage, then stops background work, and
- * only then takes memory from clients. It never takes any from the tree or from replication.
+ * Keeps a process within its memory (docs/internals/memory-limit.md#one-budget-for-the-process). It measures the
+ * process instead of adding up estimates, so the tree, sessions, watches, buffers and fragmentation all count, and so
+ * do the kernel's socket buffers.
+ *
+ * In a shortage it first collects garbage, then stops background work, and only then takes memory from clients. It
+ * never takes any from the tree or from replication.
  */
 export class MemoryArbiter implements WorkingMemory {
-  /** In the order in which they are shed. */
+  /** The kinds of memory that clients hold, in the order in which a shortage takes from them. */
   readonly clients = new Set<ClientMemory>();
   isShort = false;
   #limit: MemoryUsage;
   #meter: MemoryMeter;
-  /** They are kept apart from the usage, because a collection does not change them. */
+  /**
+   * The kernel's socket buffers at the last measurement. They are not in `#live`, because no collection changes them.
+   */
   #socketBytes = 0;
   readonly #claims = new Set<Claim>();
-  /** The growth of work, and of backlogs, since it has last caused a measurement. */
+  /** By how much background work has grown since it last caused a measurement. */
   #unmeasuredBytes = 0;
+  /** By how much the clients' backlogs have grown since they last caused a check. */
   #backlogGrowthBytes = 0;
   #streamedBytes = 0;
   /** The lowest usage since the last collection. Undefined if work has ended since, which leaves garbage. */
@@ -103,8 +113,9 @@ export class MemoryArbiter implements WorkingMemory {
   }
 
   /**
-   * Notes that backlogs hold `bytes` more, because a burst can be over the limit before the next regular {@link check}.
-   * This happens during a turn of the server, so it sheds nothing on the heap.
+   * Notes that the clients' backlogs have grown by `bytes`, and checks after every few MiB, because a burst can exceed
+   * the limit before the next regular {@link check}. This is called during a turn of the server, so that check takes
+   * only backlogs from clients, and leaves their watches alone.
    */
   clientsGrew(bytes: number): void {
     this.#backlogGrowthBytes += bytes;
@@ -113,7 +124,9 @@ export class MemoryArbiter implements WorkingMemory {
     this.check(false);
   }
 
-  /** Whether the process is about to run out of memory, and `bytes` are a considerable part of it. */
+  /**
+   * Whether the process is about to run out of memory, and `bytes` are enough to be a cause ({@link CLIENT_SHARE_MIN}).
+   */
   isCriticalWith(bytes: number): boolean {
     return this.#isCritical && bytes > this.#floorBytes(true);
   }
@@ -154,7 +167,10 @@ export class MemoryArbiter implements WorkingMemory {
     if (this.#claims.delete(claim) && claim.bytes > SMALL_CLAIM_BYTES) this.#live = undefined;
   }
 
-  /** Stops work below a rank, the least important and then the newest first. Returns how much that frees. */
+  /**
+   * Stops background work until `shortage` bytes are free, and returns how many it has freed. Only the kinds before the
+   * index `belowRank` of `BACKGROUND_WORK` are stopped: the least important kind first, and its newest claim first.
+   */
   #evict(shortage: number, belowRank: number): number {
     let freedBytes = 0;
     for (const work of BACKGROUND_WORK.slice(0, belowRank)) {
@@ -202,7 +218,8 @@ export class MemoryArbiter implements WorkingMemory {
       (isRequest || this.#isCritical) && this.#meter.nowMs() - this.#collectedMs > COLLECTION_AGE_MS_MAX;
     const hasGrown = (part: "bytes" | "heapBytes") =>
       usage[part] - live![part] > this.#limit[part] * GARBAGE_SHARE;
-    // The growth since the last collection may be garbage, so it must not cost anybody their memory.
+    // Little has been allocated since the last collection, so another is not worth its pause. That growth may be
+    // garbage, and must not stop work or close a connection, so the earlier measurement is returned.
     if (live !== undefined && !isStale && !hasGrown("bytes") && !hasGrown("heapBytes")) return live;
     this.#meter.collect();
     this.#collectedMs = this.#meter.nowMs();
@@ -210,6 +227,7 @@ export class MemoryArbiter implements WorkingMemory {
     return this.#live;
   }
 
+  /** By how many bytes the process or its heap exceeds the level, whichever is more. It is negative below the level. */
   #shortageOf({ bytes, heapBytes }: MemoryUsage, { share, heapShare }: Level, addedBytes = 0): number {
     const limit = this.#limit;
     const usedBytes = bytes + this.#socketBytes + addedBytes;

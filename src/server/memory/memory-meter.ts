@@ -46,12 +46,12 @@ export function processMeter(limitBytes: number): MemoryMeter {
     },
     collect() {
       collectGarbage();
-      // Buffers are freed in the background, and the next collection waits for that.
+      // V8 frees the collected buffers in the background. A second, cheap collection waits until that has finished.
       collectGarbage({ type: "minor" });
     },
     collectYoung() {
       collectGarbage({ type: "minor" });
-      // A burst of large values can be over before the next measurement.
+      // The heap's growth is adapted here too, because a burst of large values can be over before the next measurement.
       if (process.versions.bun === undefined) measureAndPaceHeap(limitBytes);
     },
     nowMs: () => performance.now(),

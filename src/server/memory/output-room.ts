@@ -7,8 +7,9 @@ import { CRITICAL_LEVEL } from "./memory-arbiter.ts";
 const MEMORY_SHARE = 0.8;
 /** Output may always take this share of the memory, or a full tree would stop all large reads. */
 const MEMORY_WINDOW_SHARE = 1 / 32;
-/** The same two shares of `maxClientBacklogBytes`. */
+/** Large reads also wait while the backlogs exceed this share of `maxClientBacklogBytes`. */
 const BACKLOG_SHARE = 1 / 2;
+/** The share of `maxClientBacklogBytes` that other clients get on top of the output that is stuck. */
 const BACKLOG_WINDOW_SHARE = 1 / 8;
 /** The time between two measurements while reads wait. */
 const POLL_MS = 5;
@@ -43,7 +44,8 @@ interface Waiter {
 
 /**
  * Tells back pressure how much more output fits into the memory, and resumes the reads that have had to wait
- * (docs/internals/flow-control.md).
+ * (docs/internals/flow-control.md#large-reads-wait-for-memory). Without it, many clients that read a large value at
+ * once could fill the process and the kernel's socket buffers until the container is killed.
  */
 export class OutputRoom implements OutputBudget {
   roomBytes: number = Number.POSITIVE_INFINITY;
@@ -79,6 +81,12 @@ export class OutputRoom implements OutputBudget {
     this.#hasSent = false;
   }
 
+  /**
+   * Returns whether a read with a reply of `bytes` has to wait, and registers it if so. While any read waits, a new one
+   * waits too, so that `#resumeWithin` decides the order.
+   * @param turnBytes the large replies that this turn has produced, and that the host has not sent yet
+   * @param sinceMs when the read arrived
+   */
   delays(connection: ConnectionId, bytes: number, turnBytes: number, sinceMs: number): boolean {
     if (this.#waiters.size === 0) {
       this.#measure();
@@ -149,13 +157,17 @@ export class OutputRoom implements OutputBudget {
   }
 
   /**
-   * Stuck output must not delay healthy clients for long, so they get their window on top of it. That continues up to the
-   * levels at which the oldest backlogs are closed.
+   * Computes `roomBytes`, which must fit into both the memory and `maxClientBacklogBytes`.
+   *
+   * After a stall, the pending output counts as *stuck*: its clients are not reading it. They must not delay healthy
+   * clients for long, so those get their usual window on top of the stuck output. That can repeat up to the levels at
+   * which the oldest backlogs are closed.
    */
   #measure(isStalled = false): void {
     const { limitBytes, processBytes, socketBytes, backlogBytes, backlogBytesMax, unsharedBytes } =
       this.#read();
-    // Where socket buffers count, they go on growing without any new read, until they have all that waits for them.
+    // Where socket buffers count towards the limit, the kernel will copy each waiting reply into the buffer of each of
+    // its connections. That memory is needed even without any new read, so it is reserved now.
     const comingBytes = socketBytes > 0 ? unsharedBytes : 0;
     const heldBytes = socketBytes + Math.max(backlogBytes, comingBytes);
     const stuck = (this.#stuck = {

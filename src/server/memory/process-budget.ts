@@ -25,7 +25,7 @@ const CHECK_MS_MAX = 1000;
 /** The limits of the cgroup are read again after this time. */
 const LIMIT_AGE_MS_MAX = 900;
 const SHORTAGE_LOG_MS = 60_000;
-/** More than a server can receive, load or allocate. */
+/** An upper bound for how fast a server's memory can grow, whether it receives, loads or allocates. */
 const GROWTH_BYTES_PER_MS = 2 * MIB;
 
 /** The memory of a process, and the servers that run in it. */
@@ -110,7 +110,7 @@ export class ProcessBudget implements MemoryBudget {
     this.#checkAfter(CHECK_MS_MIN);
   }
 
-  /** Memory is real even if the server has a virtual clock. */
+  /** Schedules the next check. It uses a real timer, because memory is real even if the server has a virtual clock. */
   #checkAfter(delayMs: number): void {
     const timer = setTimeout(() => {
       const isResized = this.#followLimit();
@@ -207,10 +207,12 @@ export class ProcessBudget implements MemoryBudget {
 
   treeBytesMax(): number {
     if (this.#limitBytes === 0) return Number.POSITIVE_INFINITY;
-    // Clients are not deducted: the lowest limit binds the ensemble, so one server's clients could stop all writes.
+    // The memory of connections and watches is not deducted. The lowest limit of any voter applies to the whole
+    // ensemble, so the clients of one server could otherwise stop all writes.
     const defaultBytes = defaultTreeBytes(this.#bytes, this.ioThreads);
     if (this.#limitBytes === null) return Math.max(1, defaultBytes - this.#sumOfOthers(footprintOf));
-    // The operator has chosen this limit for the memory at the start, so it gives up what has been taken away since.
+    // The operator has chosen this limit for the memory that the process had at its start. If that memory has shrunk,
+    // the limit shrinks by as much, but not below the default.
     const lostBytes = Math.max(0, this.#memory.bytes - this.#bytes);
     return Math.min(this.#limitBytes, Math.max(defaultBytes, this.#limitBytes - lostBytes));
   }

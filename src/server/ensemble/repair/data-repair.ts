@@ -25,7 +25,11 @@ const MANUAL = "See docs/guides/recovery.md";
 /** If at most this many bytes follow zeroed sectors, a write cache that ignores flushes can explain them. */
 const LOST_FLUSH_BYTES_MAX = 32 * 1024;
 
-/** The disk's side of a member's repair (decision 44). After the start, it changes files only within storage jobs. */
+/**
+ * Assesses the damage in a member's files, and writes the repair (docs/internals/repair.md#repair-of-a-damaged-member).
+ * `RecordFetcher` gets the lost records from the other members. Once the member runs, this class changes files only
+ * within storage jobs.
+ */
 export class DataRepair {
   readonly damagedFiles: DamagedFiles;
   /** The first hole or gap in the log, or undefined if only a leader's snapshot can help. */
@@ -61,7 +65,10 @@ export class DataRepair {
     return this.filling?.result !== undefined || this.isResuming;
   }
 
-  /** Locks other versions out and reports the damage. Returns the empty data with which the member waits. */
+  /**
+   * Reports and assesses the damage, and returns the empty data with which the member waits. It first marks
+   * `currentEpoch` so that Apache refuses to start here, because Apache would silently stop reading at the damage.
+   */
   async begin(damage: Damage): Promise<Recovered<Database>> {
     this.#log.error(
       {},
@@ -156,7 +163,8 @@ export class DataRepair {
       return;
     }
     await this.damagedFiles.keepCopy(hole.file.name);
-    // The end is cut now and not at the next append. It must not come back after the member has voted without it.
+    // The log is cut now, and not at the next append. The member is about to vote without the txns behind the zeros, so
+    // they must not reappear after a crash.
     await clearLogTail(this.#files.disk, this.#files.directory.logDir, this.#damage!.tornTail!);
     this.#log.warn(
       place,

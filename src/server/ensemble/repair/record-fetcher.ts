@@ -18,9 +18,9 @@ export class RecordFetcher {
   readonly #context: RepairContext;
   /** The members that are running. `after` is the position of a damaged one's last request for records. */
   readonly #running = new Map<number, { readonly state: VoterState; readonly after: Zxid | undefined }>();
-  /** For each member, the start of a record that is too large for one reply. */
+  /** For each member, the part that has arrived of a record that is too large for one reply. */
   readonly #parts = new Map<number, Buffer>();
-  /** The length of each of those at the last retry. */
+  /** The length of each entry of `#parts` at the last retry. */
   readonly #partBytes = new Map<number, number>();
   /** For each member, the furthest position that its parts have reached. */
   readonly #furthest = new Map<number, { readonly after: Zxid; readonly bytes: number }>();
@@ -41,7 +41,10 @@ export class RecordFetcher {
     });
   }
 
-  /** With the others' votes, the machine would find the leader and fetch a whole snapshot at once. */
+  /**
+   * Whether the other members' votes are kept from the state machine. With those votes it would find the leader at once
+   * and fetch a whole snapshot, although a few records may be enough.
+   */
   get holdsVotes(): boolean {
     return this.repair.filling !== undefined && this.#idleTicks < FETCH_TICKS;
   }
@@ -114,7 +117,10 @@ export class RecordFetcher {
       this.repair.remind(others.filter((each) => !voters.has(each)));
   }
 
-  /** A part is progress only the first time, because a damaged member sends its records again after each retry. */
+  /**
+   * Counts a part of a large record as progress, unless that member has sent as much before. A damaged member is asked
+   * for its records again at each retry, and the repeated parts must not keep this member waiting for ever.
+   */
   #partReceived(sid: number, after: Zxid, bytes: number): void {
     const before = this.#furthest.get(sid);
     if (before !== undefined && (after === before.after ? bytes <= before.bytes : after < before.after))
@@ -131,7 +137,9 @@ export class RecordFetcher {
     return bytes > 0 && bytes !== before;
   }
 
-  /** A donor that was damaged may now have records that it skipped before. */
+  /**
+   * Asks a member for its records from the start again. If it was damaged, it may now have some that it had to skip.
+   */
   #rewind(sid: number): void {
     this.repair.filling?.donors.rewind(sid);
     this.#parts.delete(sid);

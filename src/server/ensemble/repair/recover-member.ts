@@ -45,8 +45,9 @@ function hasOtherVoters({ ensemble: { membership }, files }: Config): boolean {
 }
 
 /**
- * Without its epochs, a server could take its data from a leader that has been deposed. Data with epoch 0 has never
- * been in an ensemble, so no other server has a copy.
+ * Whether the epoch files allow a repair. A server that has lost them has forgotten which leaders it has promised not
+ * to follow, and could take its data from one that has been replaced. Data with epoch 0 has never been in an ensemble,
+ * so no other server has a copy.
  */
 async function remembersEpochs(epochs: EpochFiles): Promise<boolean> {
   const current = (await epochs.readCurrent()) ?? 0;

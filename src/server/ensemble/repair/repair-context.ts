@@ -12,7 +12,7 @@ export interface RepairContext
   readonly candidateSeen: (epoch: number) => void;
 }
 
-/** For how many ticks a message counts that its sender repeats on every tick. */
+/** For how many ticks a claim or an objection stays valid. Its sender repeats it on every tick while it runs. */
 export function validityTicks({ config }: RepairContext): number {
   return Math.max(3, config.ensemble.syncLimitTicks);
 }

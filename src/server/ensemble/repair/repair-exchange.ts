@@ -23,7 +23,7 @@ export class RepairExchange {
   readonly #context: RepairContext;
   readonly #halt: SafetyHalt;
   readonly #screen: VoteScreen;
-  /** The newest request of each member that is being served. The log is read once at a time for each of them. */
+  /** The newest request of each member for which the log is being read. Only one read runs for each member. */
   readonly #requests = new Map<number, RepairMessage>();
   /** The records that were last read for each member, so that the parts of a large one do not each read the log. */
   readonly #lastRead = new Map<number, { readonly after: number; readonly records: Uint8Array }>();

@@ -9,12 +9,15 @@ import { ZXID_NONE, type Zxid } from "../../../protocol/zxid.ts";
  */
 const KINDS = ["damaged", "doubtful", "records", "lineage", "objection", "halted"] as const;
 
-/** A request for log records, or its reply. It travels at the end of an election notification (zab.md, Repair). */
+/**
+ * A request for log records, its reply, or a message of `safety/`. It travels at the end of an election notification
+ * (docs/internals/repair.md#repair-messages).
+ */
 export interface RepairMessage {
   readonly kind: (typeof KINDS)[number];
   /** The records above this zxid are meant. It is -1 if records would not help. */
   readonly after: Zxid;
-  /** How many of their bytes the damaged member has already. A large record takes several replies. */
+  /** How many bytes of those records the damaged member has already. A large record takes several replies. */
   readonly skip: number;
   /** The records of a reply, a {@link Claim} in a request, a history, or the epoch of an objection. */
   readonly bytes: Uint8Array;

@@ -29,21 +29,29 @@ export interface ResumeFacts {
 }
 
 /**
- * Decides whether a member whose records nobody could supply continues with the data that it has (decision 44). The
- * decision must hold for the returned time: `soon` allows for replies that are in flight, and `late` for voters that
- * are still starting.
+ * Decides whether a member whose lost records nobody could supply continues with the data that it has.
+ *
+ * Resuming gives up the txns that the member cannot read, and one of them may have been acknowledged. Never resuming
+ * would leave an ensemble down after an ordinary power failure. So the more the damage looks like a real loss, the more
+ * voters must have had the chance to supply the records. docs/internals/repair.md#resuming-with-the-readable-data has
+ * the table.
+ *
+ * The caller resumes only after the result has held for a while: `soon` allows for replies that are in flight, and
+ * `late` for voters that are still starting.
  */
 export function mayResume(facts: ResumeFacts): "soon" | "late" | "no" {
   const { sid, suspectedLoss, lastZxid, committed, view, voters } = facts;
   const having = (...kinds: VoterState["kind"][]): number[] =>
     [...voters].filter(([, { kind }]) => kinds.includes(kind)).map(([each]) => each);
   const lead = (other: number, zxid: Zxid): number => voters.get(other)!.lastZxid - zxid;
-  // The member is not needed if the intact voters can elect a leader, and is of no use without a quorum.
+  // The member does not resume if the intact voters can elect a leader that has its committed txns, because that leader
+  // will repair it. Nor does it resume if the running voters would be no quorum even with it.
   const hasCandidate = having("intact").some((other) => lead(other, committed) >= 0);
   if (hasCandidate && containsAllQuorums(view, new Set(having("intact")))) return "no";
   const counting = new Set([sid, ...having("intact", "empty", "doubtful", "damaged")]);
   if (!containsAllQuorums(view, counting)) return "no";
-  // The longest log goes first. A shorter one could complete a quorum that lacks txns which another voter has.
+  // Among members with such damage, the one with the longest log resumes first, and the higher id breaks a tie. One
+  // with a shorter log could complete a quorum that lacks txns which another voter still has.
   if (having("doubtful").some((other) => (lead(other, lastZxid) || other - sid) > 0)) return "no";
   if (suspectedLoss === "torn") return "soon";
   if (having("damaged").length > 0) return "no";

@@ -11,7 +11,11 @@ const WRITE_INTERVAL_MS = 100;
 /** Under load only every tenth write is flushed, so that the txn log has the disk to itself. */
 const WRITES_PER_SYNC = 10;
 
-/** Records the last committed txn in the background. No client waits for it. */
+/**
+ * Records the last committed txn in `safety.committed`. With that record, the member can later prove that a leader
+ * lacks an acknowledged write (docs/internals/repair.md#the-evidence). The file is written in the background, and no
+ * client waits for it: a record that lags proves less, but nothing false.
+ */
 export class CommitRecorder {
   readonly #ports: HostPorts;
   readonly #directory: string;

@@ -51,9 +51,9 @@ export class SafetyFiles {
     const [author, ...peers] = (reader?.remaining ? reader.readString() : null)?.split(" ") ?? [];
     const isListed = (address: string): boolean => this.#members.some((each) => addressOf(each) === address);
     const provenance = !author ? "unknown" : isListed(author) ? "member" : "non-member";
-    // It is stored just before currentEpoch, so a later epoch there means that Apache has used the directory, or that a
-    // crash has interrupted a sync. Deleted epoch files are recreated with the epoch of the last txn, and the lineage
-    // holds up to that one.
+    // The lineage is stored just before `currentEpoch`. If that file has a later epoch, either Apache has used the
+    // directory or a crash has interrupted a synchronisation, and the lineage is ignored. Epoch files that were deleted
+    // are recreated with the epoch of the last txn, so the lineage is used only up to `acceptedEpoch`.
     const epochs = lineage.epochs.filter(({ epoch }) => epoch <= accepted);
     const isCurrent = current > 0 && current <= (epochs.at(-1)?.epoch ?? 0);
     const record = current > 0 ? await this.#read(COMMITTED) : undefined;

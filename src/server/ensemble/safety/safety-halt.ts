@@ -8,14 +8,19 @@ import { encodeStandalone, type RepairMessage } from "../repair/repair-wire.ts";
 const Epoch = record("Epoch", { epoch: int, id: long });
 
 /**
- * Halts the servers whose history lacks txns that a voter knows to be committed (decision 44). That voter repeats its
- * objection every tick, and they confirm it. Nothing is stored: the halt ends when the voter falls silent.
+ * Halts the servers whose history lacks txns that a voter knows to be committed (docs/internals/repair.md#the-halt).
+ * That can happen when members with emptied or outdated disks have formed a quorum. If they went on serving, clients
+ * would build new writes on data from which acknowledged ones are missing.
+ *
+ * The voter with the proof sends an *objection* on every tick, and each server that halts confirms it. This class plays
+ * both parts. Nothing is stored, so the halt ends when that voter falls silent.
  */
 export class SafetyHalt {
   readonly #context: RepairContext;
   #announced: EpochName | undefined;
-  /** For how many more ticks another voter's objection, and the confirmation of this member's, remain valid. */
+  /** For how many more ticks this member stays halted by another voter's objection. */
   #objectionTicks = 0;
+  /** For how many more ticks another member's confirmation of this member's objection is valid. */
   #confirmationTicks = 0;
   #wasOut = false;
   #logged = { state: "", atMs: 0 };
@@ -35,7 +40,9 @@ export class SafetyHalt {
     if (!isSame(this.#objection, this.#announced)) this.#announce();
   }
 
-  /** A member that has just started must learn of a halt before it elects a leader. */
+  /**
+   * Replies to a vote with this member's objection, because a member that has just started must halt before it elects.
+   */
   voteReceived(from: number): void {
     if (this.#confirmationTicks > 0) this.#send(from, "objection", this.#objection);
   }
@@ -73,7 +80,8 @@ export class SafetyHalt {
       step({ kind: "resume" });
     }
     if (this.#objectionTicks + this.#confirmationTicks === 0) machine.lineage!.halt = undefined;
-    // A voter that rejects an empty leader stays out only for the election that it then wins.
+    // A voter that rejects an empty leader stays out only until it has won the next election. That needs no error in
+    // the log, so staying out is logged only from its second tick.
     const isOut = machine.safety?.state === "staying-out";
     if (!isOut || (this.#wasOut && machine.state !== "leading")) this.#log();
     this.#wasOut = isOut;

@@ -26,7 +26,7 @@ import { counterOf, ZXID_NONE, type Zxid, zxidText } from "../../../protocol/zxi
 import { type RepairContext, validityTicks } from "../repair/repair-context.ts";
 import { asVersion1, claimIn, type RepairMessage, withRepairMessage } from "../repair/repair-wire.ts";
 
-/** For how many ticks a vote shows that its sender takes part in the election. The first may be about to end. */
+/** For how many ticks after its vote a sender counts as looking for a leader. The first tick may come at once. */
 const VOTE_TICKS = 2;
 /** How often an empty leader steps down for a voter with data, which may be unable to win. */
 const STEP_DOWNS_MAX = 3;
@@ -46,15 +46,25 @@ interface Sender {
 /** A txn that a leader must have, because a running voter has it and it may have been acknowledged. */
 interface Claim {
   readonly zxid: Zxid;
-  /** An intact voter's epoch. It would itself vote for a candidate with a higher one. */
+  /**
+   * The epoch of an intact voter, or undefined for a damaged one. The claim does not exclude a candidate with a higher
+   * epoch, because the voter would itself vote for that candidate.
+   */
   readonly epoch?: number;
   ticksLeft: number;
 }
 
 /**
- * Decides which votes reach the state machine, and when (decision 44). Votes carry their sender's history. A vote from
- * or to a server with an incompatible one is replaced by an abstention, so that each history can form its own quorum.
- * A vote for a candidate that may lack acknowledged txns is held back while a running voter has them.
+ * Decides which votes reach the state machine, and when (docs/internals/repair.md#elections). Zab's election assumes
+ * that every disk keeps what it has acknowledged. This class applies two rules for disks that have been emptied,
+ * restored or mixed up. Each vote carries its sender's history for that purpose.
+ *
+ * A vote from or to a server with an incompatible history is replaced by an abstention. Otherwise a server with another
+ * ensemble's data could win by its higher zxid, or split the vote although it would never follow the winner.
+ *
+ * A vote for a candidate that may lack acknowledged txns is held back while a running voter has those txns. That
+ * voter's {@link Claim} says so. A write that two of three voters have stored would otherwise be lost if one of them is
+ * emptied and elects the third, while the other is damaged or abstains.
  */
 export class VoteScreen {
   readonly #context: RepairContext;
@@ -69,7 +79,11 @@ export class VoteScreen {
     this.#holdsForRepair = holdsForRepair;
   }
 
-  /** Returns a notification of this server as it is sent to `to`. @param request the same, if this server is damaged */
+  /**
+   * Returns a notification of this server as it is sent to `to`: with this server's history, and as an abstention if
+   * the two histories are incompatible.
+   * @param request the notification with a request for records, if this server is damaged
+   */
   outgoing(to: number, payload: Uint8Array, request: Uint8Array | undefined): Uint8Array {
     const { history, role, sid, lineage } = this.#context.machine;
     const sender = this.#senders.get(to);
@@ -83,7 +97,11 @@ export class VoteScreen {
     return withRepairMessage(vote, { kind: "lineage", bytes: writer.bytes() });
   }
 
-  /** Returns whether a vote counts. If not, a serving member still replies to it, so that the sender knows. */
+  /**
+   * Takes a vote, and returns whether it counts. A member's vote that counts waits for {@link release}. If a looking
+   * server's vote does not count, the state machine gets an abstention instead, so that a serving member still replies,
+   * and the sender learns of its history.
+   */
   admits(input: NotificationReceived, vote: ElectionVote, message: RepairMessage | undefined): boolean {
     const { machine, step } = this.#context;
     const { from } = input;
@@ -113,8 +131,9 @@ export class VoteScreen {
   }
 
   /**
-   * This member may already support a candidate that a new claim excludes. It votes again only once for each such vote:
-   * under steady writes every reply brings a higher claim, and an absent member's old vote is never replaced.
+   * Makes this member vote again if it may already support a candidate that a new claim excludes. It does so only for
+   * votes that the sender's previous claim did not exclude. Under steady writes every reply brings a higher claim, and
+   * the old vote of an absent member is never replaced, so the election would otherwise restart without end.
    */
   #withdrawSupport(claim: Claim, before: Claim | undefined): void {
     const { step } = this.#context;
@@ -126,11 +145,16 @@ export class VoteScreen {
           step({ kind: "revote", ifSupporting: vote.leader });
   }
 
-  /** A damaged voter is no candidate, and an intact one may abstain. Neither must be outvoted with the help of a lost disk. */
+  /**
+   * Returns the txn that a leader must have on account of this voter. Normally a voter protects its txns by being the
+   * better candidate. But a damaged voter is no candidate, and an intact one may abstain. This member must not help to
+   * outvote such a voter, because its own disk may have lost txns that it has acknowledged.
+   */
   #claimOf(history: History, message: RepairMessage): Claim | undefined {
     const { currentEpoch, view } = this.#context.machine;
     const ticksLeft = validityTicks(this.#context);
-    // A member without data may have acknowledged any txn.
+    // An emptied member may have acknowledged any txn, so it insists on all that the voter has. Any other member
+    // insists only on those that the voter knows to be committed.
     const isEmptied = currentEpoch === 0;
     if (message.kind !== "lineage")
       return { zxid: claimIn(message)[isEmptied ? "readable" : "committed"], ticksLeft };
@@ -167,19 +191,21 @@ export class VoteScreen {
     this.release();
   }
 
+  /** Whether the claim forbids this member to count the vote, because its candidate may lack an acknowledged txn. */
   #excludes(claim: Claim, { state, leader, zxid, peerEpoch }: ElectionVote): boolean {
     const { currentEpoch, lastZxid, sid } = this.#context.machine;
     const { epoch = peerEpoch } = claim;
-    // A voter that has decided already would otherwise make this member the leader.
+    // A voter that already follows this member counts too, because its notification could make this member the leader.
     const elects = state === "looking" || (state === "following" && leader === sid);
     if (!elects || zxid === ZXID_NONE || peerEpoch > epoch) return false;
     // An emptied member has also forgotten its epochs, so it could let a second leader begin the same one.
     if (currentEpoch === 0 && peerEpoch < epoch) return true;
-    // A member that is a better candidate itself never adopts this vote, but it must learn the voter's round.
+    // If this member has the claimed txn and is the better candidate, it never adopts this vote. The vote then passes,
+    // because this member must learn the sender's round from it.
     return zxid < claim.zxid && (lastZxid < claim.zxid || currentEpoch < peerEpoch);
   }
 
-  /** Whether a running voter has more than this candidate. */
+  /** Whether the vote must wait, because the claim of a running voter excludes its candidate. */
   #expectsBetter(vote: ElectionVote): boolean {
     const { ports } = this.#context;
     const claims = [...this.#senders.values()].flatMap(({ claim }) => claim ?? []);
@@ -196,6 +222,7 @@ export class VoteScreen {
     return unmet.length > 0;
   }
 
+  /** Whether the sender's history is incompatible with this member's, so that the two exchange only abstentions. */
   #isApart({ history, vote }: Sender): boolean {
     const { history: own, lineage } = this.#context.machine;
     if (own === undefined) return false;
@@ -220,7 +247,10 @@ export class VoteScreen {
       .map(([, { history }]) => history);
   }
 
-  /** A suspicion must not prevent a quorum, so it excludes a vote only while the other voters form one. */
+  /**
+   * Whether `other` is suspected of belonging to another ensemble, and the voters that share this suspicion form a
+   * quorum. Clocks and addresses, on which a suspicion rests, can mislead. It must therefore never prevent a quorum.
+   */
   #isSuspectMinority(other: History, own: History): boolean {
     if (!areSuspect(own, other)) return false;
     const agreeing = this.#lookingVoters
@@ -229,7 +259,10 @@ export class VoteScreen {
     return containsAllQuorums(this.#context.machine.view, new Set([own.sid, ...agreeing]));
   }
 
-  /** Whether this member is empty only because it lags, so that `other` would replace its ensemble's data. */
+  /**
+   * Whether this member is empty only because it lags behind its own ensemble, in which a peer already has data. It
+   * must not yield to the unrelated data of `other` then, which would replace that peer's.
+   */
   #wouldReplaceData(other: History, own: History): boolean {
     if (!supersedes(other, own)) return false;
     return [...this.#senders.values()].some(
@@ -243,20 +276,28 @@ export class VoteScreen {
     );
   }
 
-  /** A server that is behind votes again with a lower epoch. Its first vote must not be adopted in the meantime. */
+  /**
+   * Whether the sender's vote is discarded. That applies to an incompatible history, and to a sender that has less data
+   * than this member but could win by its epoch. Such a sender *yields* when it learns this member's history: it votes
+   * again with a lower epoch. Its first vote must not be adopted in the meantime.
+   */
   #ignores(sender: Sender): boolean {
     const { history: own, view, sid, isDamaged, lineage } = this.#context.machine;
     const { history, vote } = sender;
     if (this.#isApart(sender)) return true;
     const willYield = !history.isGuessed && vote.state === "looking" && votersOf(view).has(sid) && !isDamaged;
     if (!willYield || own === undefined) return false;
-    // A member that has yielded would adopt that vote too, and then follow a candidate that has withdrawn.
+    // If this member has yielded itself, it also compares the sender with the other voters. It would otherwise adopt
+    // the vote of a sender that is about to yield to one of them, and follow a candidate that has withdrawn.
     const others = lineage!.yieldedEpoch === undefined ? [] : this.#lookingVoters;
     return [own, ...others].some(
       (each) => each.sid !== history.sid && relationOf(history, each) === "behind",
     );
   }
 
+  /**
+   * Records a member's latest notification, and restarts this member's search if the sender's history requires that.
+   */
   #note(sender: Sender, before: Sender | undefined): void {
     const { machine, ports, step } = this.#context;
     const { sid } = sender.history;
@@ -284,8 +325,9 @@ export class VoteScreen {
   }
 
   /**
-   * Whether an empty supporter has moved on to the round that another one began by yielding. A candidate with a quorum
-   * ignores later rounds, so the empty members would elect each other.
+   * Whether an empty voter that supported this member, which has data, has moved to a later round with another
+   * candidate. Another empty member begins such a round when it yields. This member must vote again then: a candidate
+   * with a quorum ignores later rounds, so the empty members would elect each other.
    */
   #hasLeftRound({ history, vote }: Sender, before: Sender | undefined): boolean {
     const { history: own, sid } = this.#context.machine;
@@ -293,7 +335,10 @@ export class VoteScreen {
     return vote.electionEpoch > before.vote.electionEpoch && supersedes(own, history);
   }
 
-  /** An empty installation elects again once a voter with data has rejected it, which that voter's abstention shows. */
+  /**
+   * Makes a leader that has never had data step down for a voter that has some, so that the data can win the next
+   * election. It waits until that voter abstains, which shows that the voter has rejected this leader.
+   */
   #stepDownIfEmpty({ history, vote }: Sender): void {
     const { machine, step } = this.#context;
     const own = vote.zxid === ZXID_NONE && history.lastChange !== undefined ? machine.history : undefined;
@@ -321,11 +366,14 @@ export class VoteScreen {
     // The other server has not left an epoch of this history, so it is the one to object.
     if (rejection.epochs.length === 0) return false;
     lineage!.rejection = rejection;
-    // It may have begun to serve read-only.
+    // This member may have begun to serve read-only, which a new search ends.
     return server !== null;
   }
 
-  /** Without a history, a server is known by the candidate that it supports. */
+  /**
+   * Returns the history that a notification carries. If it has none, as Apache's do not, the history is guessed from
+   * the epoch and zxid of the candidate that the sender supports.
+   */
   #historyIn(sid: number, { peerEpoch, zxid }: ElectionVote, message: RepairMessage | undefined): History {
     const guess = guessedHistory(sid, peerEpoch, zxid);
     try {
