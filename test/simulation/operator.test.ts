@@ -31,15 +31,19 @@ it("a voter's proof halts every member, until that voter stops", { timeout: 120_
     for (const member of [behind, replaced, complete]) member.start();
     await site.settle();
     await site.write();
+    // Only `complete` and `replaced` store the next write.
     behind.kill();
     await site.settle();
     await site.write();
+    // The write is about to be lost on purpose, so the site must not look for it.
     site.writes.pop();
     complete.kill();
+    // With an empty disk, `replaced` forms a quorum with `behind`, and neither has the write.
     await site.replace(replaced, new Map());
     for (const member of [behind, replaced]) member.start();
     await site.settle();
     await site.write();
+    // The commit record of `complete` proves the loss.
     complete.start();
     const isHalted = () => site.members.every(({ peer }) => peer?.safety?.state === "halted");
     expect(await cluster.advanceUntil(1_000, isHalted)).toBe(true);

@@ -25,15 +25,16 @@ it.each([
 
 it("each stall of a server is timed from its own start", () => {
   const reachability = new ServerReachability(serverLink({ isPaused: true, receivedBytes: 0 }));
-  const check = (unacknowledgedBytes: number, nowMs: number) => [
-    reachability.check({ unacknowledgedBytes, unreadBytes: 0 }, nowMs, TIMEOUT_MS),
-    reachability.needsInput,
-  ];
+  const check = (unacknowledgedBytes: number, nowMs: number) => ({
+    isReachable: reachability.check({ unacknowledgedBytes, unreadBytes: 0 }, nowMs, TIMEOUT_MS),
+    needsInput: reachability.needsInput,
+  });
+  // In each round the server acknowledges one byte, and then nothing for just under 2/5 of the timeout.
   for (const round of [0, 1, 2]) {
-    expect(check(1000 - round, 4000 * round)).toEqual([true, false]);
-    expect(check(1000 - round, 4000 * round + 3999)).toEqual([true, true]);
+    expect(check(1000 - round, 4000 * round)).toEqual({ isReachable: true, needsInput: false });
+    expect(check(1000 - round, 4000 * round + 3999)).toEqual({ isReachable: true, needsInput: true });
   }
-  expect(check(2000, 12_000)).toEqual([false, true]);
+  expect(check(2000, 12_000)).toEqual({ isReachable: false, needsInput: true });
 });
 
 it("input counts as new once it exceeds what was waiting at the start of the probe", () => {

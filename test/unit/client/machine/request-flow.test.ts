@@ -8,6 +8,7 @@ import { MachineClient } from "../../../support/core/machine-client.ts";
 
 test("a request may fill the limit, and a larger or waiting one leaves the turn's earlier output alone", () => {
   const zk = new MachineClient({ requestBytesMax: 100 }).connect();
+  // Each request has 22 bytes besides its data, so the second one exceeds the limit. The sync waits for the move.
   for (const bytes of [78, 79, 1])
     zk.machine.step(new Call(OpCode.setData, "/a", { data: new Uint8Array(bytes) }), zk.nowMs);
   zk.machine.step({ kind: "moving", link: zk.link, isMoving: true }, zk.nowMs);
@@ -21,6 +22,7 @@ test.each([
 ])("the data %j is sent with the length %i", (data, length) => {
   const zk = new MachineClient().connect();
   zk.call(OpCode.setData, "/a", { data });
+  // The length of the data follows the path, which takes 6 bytes.
   expect(Buffer.from(zk.takeSent()[0]!.body).readInt32BE(6)).toBe(length);
 });
 
@@ -67,7 +69,8 @@ test("a multiRead with too few results fails", () => {
   const call = zk.call(OpCode.multiRead, null, {
     extra: [{ type: OpCode.getData, path: "/a", watch: false }],
   });
-  zk.reply(call.xid, 1, 0, (writer) => writer.writeRaw(Buffer.from("ffffffff01ffffffff", "hex")));
+  const endOfResults = Buffer.from("ffffffff01ffffffff", "hex");
+  zk.reply(call.xid, 1, 0, (writer) => writer.writeRaw(endOfResults));
   expect(call.error).toMatchObject({ code: "RUNTIMEINCONSISTENCY" });
 });
 

@@ -25,40 +25,51 @@ import { outcome, server, statesOf } from "../../../support/core/member-states.t
 
 describe("a membership change", () => {
   it.each<[string, MemberRequest, string]>([
-    ["VVv", { kind: "add", server: server(4) }, "1 edits: 1 2 3 4o"],
-    ["VVV", { kind: "add", server: server(3) }, "0 edits: 1 2 3"],
-    ["VVVO", { kind: "promote", id: 4 }, "1 edits: 1 2 3 4"],
-    ["VO", { kind: "promote", id: 2 }, "2 edits: 1 2"],
-    ["VVVVV", { kind: "remove", ids: [4, 5, 6] }, "1 edits: 1 2 3"],
-    ["VVVvv", { kind: "remove", ids: [4, 5] }, "1 edits: 1 2 3"],
-    ["VVv", { kind: "remove", ids: [3] }, "1 edits: 1 2"],
-    ["VVvO", { kind: "replace", id: 3, by: 4 }, "1 edits: 1 2 4"],
-    ["VVv", { kind: "move", server: server(3, "participant", "new") }, "1 edits: 1 2 3o"],
-  ])("is planned for %s: %j", (letters, request, expected) => {
-    expect(outcome(letters, request)).toBe(expected);
+    ["2 voters, 1 stopped voter", { kind: "add", server: server(4) }, "1 edits: voters 1 2 3, observers 4"],
+    ["3 voters", { kind: "add", server: server(3) }, "0 edits: voters 1 2 3"],
+    ["3 voters, 1 observer", { kind: "promote", id: 4 }, "1 edits: voters 1 2 3 4"],
+    ["1 voter, 1 observer", { kind: "promote", id: 2 }, "2 edits: voters 1 2"],
+    ["5 voters", { kind: "remove", ids: [4, 5, 6] }, "1 edits: voters 1 2 3"],
+    ["3 voters, 2 stopped voters", { kind: "remove", ids: [4, 5] }, "1 edits: voters 1 2 3"],
+    ["2 voters, 1 stopped voter", { kind: "remove", ids: [3] }, "1 edits: voters 1 2"],
+    ["2 voters, 1 stopped voter, 1 observer", { kind: "replace", id: 3, by: 4 }, "1 edits: voters 1 2 4"],
+    [
+      "2 voters, 1 stopped voter",
+      { kind: "move", server: server(3, "participant", "new") },
+      "1 edits: voters 1 2, observers 3",
+    ],
+  ])("is planned for %s: %j", (ensemble, request, expected) => {
+    expect(outcome(ensemble, request)).toBe(expected);
   });
 
   it.each<[string, MemberRequest, RegExp]>([
-    ["VVV", { kind: "add", server: server(3, "participant", "other") }, /at another address/],
-    ["VVV", { kind: "add", server: server(4, "participant", "zk2") }, /server 2 has the address/],
-    ["VVVb", { kind: "promote", id: 4 }, /server 4 is behind/],
-    ["VVVo", { kind: "promote", id: 4 }, /server 4 is unreachable/],
-    ["VVvO", { kind: "promote", id: 4 }, /needs 3 of the 4 .* only 2 .*server 3 is unreachable/],
-    ["VVV", { kind: "promote", id: 4 }, /not a member/],
-    ["VVv", { kind: "remove", ids: [2] }, /needs 2 of the 2 .*server 3 is unreachable/],
-    ["VVV", { kind: "remove", ids: [1, 2, 3] }, /no voter would remain/],
-    ["VVvO", { kind: "replace", id: 2, by: 4 }, /needs 2 of the 3/],
-    ["VVVb", { kind: "replace", id: 3, by: 4 }, /server 4 is behind/],
-    ["VVV", { kind: "move", server: server(3, "participant", "new") }, /still running/],
-  ])("is rejected even if forced for %s: %j", (letters, request, reason) => {
-    expect(outcome(letters, request, true)).toMatch(reason);
+    ["3 voters", { kind: "add", server: server(3, "participant", "other") }, /at another address/],
+    ["3 voters", { kind: "add", server: server(4, "participant", "zk2") }, /server 2 has the address/],
+    ["3 voters, 1 lagging observer", { kind: "promote", id: 4 }, /server 4 is behind/],
+    ["3 voters, 1 stopped observer", { kind: "promote", id: 4 }, /server 4 is unreachable/],
+    [
+      "2 voters, 1 stopped voter, 1 observer",
+      { kind: "promote", id: 4 },
+      /needs 3 of the 4 .* only 2 .*server 3 is unreachable/,
+    ],
+    ["3 voters", { kind: "promote", id: 4 }, /not a member/],
+    ["2 voters, 1 stopped voter", { kind: "remove", ids: [2] }, /needs 2 of the 2 .*server 3 is unreachable/],
+    ["3 voters", { kind: "remove", ids: [1, 2, 3] }, /no voter would remain/],
+    ["2 voters, 1 stopped voter, 1 observer", { kind: "replace", id: 2, by: 4 }, /needs 2 of the 3/],
+    ["3 voters, 1 lagging observer", { kind: "replace", id: 3, by: 4 }, /server 4 is behind/],
+    ["3 voters", { kind: "move", server: server(3, "participant", "new") }, /still running/],
+  ])("is rejected even if forced for %s: %j", (ensemble, request, reason) => {
+    expect(outcome(ensemble, request, true)).toMatch(reason);
   });
 
-  it.each(["VVV", "VVVVv"])("must be forced if %s would no longer survive a failure", (letters) => {
-    const request = { kind: "remove", ids: [1] } as const;
-    expect(outcome(letters, request)).toMatch(/--force/);
-    expect(outcome(letters, request, true)).toMatch(/^1 edits/);
-  });
+  it.each(["3 voters", "4 voters, 1 stopped voter"])(
+    "must be forced if %s would no longer survive a failure",
+    (ensemble) => {
+      const request = { kind: "remove", ids: [1] } as const;
+      expect(outcome(ensemble, request)).toMatch(/--force/);
+      expect(outcome(ensemble, request, true)).toMatch(/^1 edits/);
+    },
+  );
 });
 
 describe("creating an ensemble", () => {
@@ -85,8 +96,8 @@ describe("creating an ensemble", () => {
 });
 
 describe("a joining server", () => {
-  const step = (letters: string, progress: object, own = server(4)) =>
-    joinStep(own, statesOf(letters).membership, {
+  const step = (ensemble: string, progress: object, own = server(4)) =>
+    joinStep(own, statesOf(ensemble).membership, {
       isCaughtUp: false,
       isShutOut: false,
       wasListed: false,
@@ -95,24 +106,24 @@ describe("a joining server", () => {
   const entersAs = (peerType: string) => ({ edit: { joining: [{ id: 4, peerType }] } });
 
   it("becomes a voter only when it has caught up", () => {
-    expect(step("VVVO", {}).kind).toBe("wait");
-    expect(step("VVV", {}).kind).toBe("wait");
-    expect(step("VVV", { isShutOut: true })).toMatchObject(entersAs("observer"));
-    expect(step("VVVO", { isCaughtUp: true })).toMatchObject(entersAs("participant"));
+    expect(step("3 voters, 1 observer", {}).kind).toBe("wait");
+    expect(step("3 voters", {}).kind).toBe("wait");
+    expect(step("3 voters", { isShutOut: true })).toMatchObject(entersAs("observer"));
+    expect(step("3 voters, 1 observer", { isCaughtUp: true })).toMatchObject(entersAs("participant"));
   });
 
   it("stays an observer if that is its configured role", () => {
-    expect(step("VVVO", { isCaughtUp: true }, server(4, "observer")).kind).toBe("done");
+    expect(step("3 voters, 1 observer", { isCaughtUp: true }, server(4, "observer")).kind).toBe("done");
   });
 
   it("does not undo its removal", () => {
-    expect(step("VVV", { isCaughtUp: true, wasListed: true }).kind).toBe("removed");
+    expect(step("3 voters", { isCaughtUp: true, wasListed: true }).kind).toBe("removed");
   });
 });
 
 describe("a plan", () => {
   it("does not move a server that runs without serving", () => {
-    const states = statesOf("VVV");
+    const states = statesOf("3 voters");
     const probes = new Map(states.probes).set(3, { state: "not serving" });
     expect(
       planMemberChange(
@@ -124,26 +135,31 @@ describe("a plan", () => {
   });
 
   it("removes only members, each once", () => {
-    expect(planMemberChange(statesOf("VVVO"), { kind: "remove", ids: [9, 4, 4] }).edits).toEqual([
-      { joining: [], leaving: [4] },
-    ]);
+    expect(
+      planMemberChange(statesOf("3 voters, 1 observer"), { kind: "remove", ids: [9, 4, 4] }).edits,
+    ).toEqual([{ joining: [], leaving: [4] }]);
   });
 
   it("promotes a second voter in two steps, however many observers there are", () => {
-    expect(outcome("VOO", { kind: "promote", id: 2 })).toBe("2 edits: 1 2 3o");
+    expect(outcome("1 voter, 2 observers", { kind: "promote", id: 2 })).toBe(
+      "2 edits: voters 1 2, observers 3",
+    );
   });
 
   it("accepts a server with only a secure client port", () => {
     expect(
-      outcome("VVV", { kind: "add", server: { ...server(4), client: null, secureClient: server(4).client } }),
-    ).toBe("1 edits: 1 2 3 4o");
+      outcome("3 voters", {
+        kind: "add",
+        server: { ...server(4), client: null, secureClient: server(4).client },
+      }),
+    ).toBe("1 edits: voters 1 2 3, observers 4");
   });
 
   it("counts a member of an ensemble without txns as caught up", () => {
     expect(
       isInSync(
         {
-          ...statesOf("V"),
+          ...statesOf("1 voter"),
           zxid: ZXID_ZERO,
           probes: new Map([[1, parseProbe("Zxid: 0x0\nMode: leader\n")]]),
         },
@@ -157,47 +173,63 @@ const moved = (id: number) => server(id, "participant", "new");
 
 describe("a change that is fulfilled already needs no reconfig, even if it could not be made now", () => {
   it.each<[string, MemberRequest, string]>([
-    ["Vvv", { kind: "move", server: server(1) }, "server 1 has that address already"],
-    ["Vvv", { kind: "promote", id: 2 }, "server 2 is a voter already"],
-    ["Vvv", { kind: "remove", ids: [7] }, "no such server is a member"],
-    ["Vvv", { kind: "replace", id: 7, by: 1 }, "server 7 is not a member, and server 1 is a voter"],
-  ])("%s: %j", (letters, request, summary) => {
-    expect(planMemberChange(withGroups(letters), request)).toEqual({ edits: [], summary });
+    ["1 voter, 2 stopped voters", { kind: "move", server: server(1) }, "server 1 has that address already"],
+    ["1 voter, 2 stopped voters", { kind: "promote", id: 2 }, "server 2 is a voter already"],
+    ["1 voter, 2 stopped voters", { kind: "remove", ids: [7] }, "no such server is a member"],
+    [
+      "1 voter, 2 stopped voters",
+      { kind: "replace", id: 7, by: 1 },
+      "server 7 is not a member, and server 1 is a voter",
+    ],
+  ])("%s: %j", (ensemble, request, summary) => {
+    expect(planMemberChange(withGroups(ensemble), request)).toEqual({ edits: [], summary });
   });
 });
 
 it.each<[string, MemberRequest, RegExp]>([
-  ["VVV", { kind: "move", server: moved(7) }, /^server 7 is not a member/],
-  ["VVV", { kind: "replace", id: 1, by: 1 }, /cannot replace itself/],
-  ["VVV", { kind: "replace", id: 1, by: 7 }, /^server 7 is not a member/],
-  ["VVVO", { kind: "replace", id: 7, by: 4 }, /^server 7 is not a member/],
+  ["3 voters", { kind: "move", server: moved(7) }, /^server 7 is not a member/],
+  ["3 voters", { kind: "replace", id: 1, by: 1 }, /cannot replace itself/],
+  ["3 voters", { kind: "replace", id: 1, by: 7 }, /^server 7 is not a member/],
+  ["3 voters, 1 observer", { kind: "replace", id: 7, by: 4 }, /^server 7 is not a member/],
   [
-    "VVVVVb",
+    "5 voters, 1 lagging observer",
     { kind: "replace", id: 5, by: 6 },
     /^server 6 is behind the leader. Only a server that has caught up/,
   ],
-  ["VVVb", { kind: "promote", id: 4 }, /^server 4 is behind the leader. Only a server that has caught up/],
-  ["VO", { kind: "replace", id: 1, by: 2 }, /only 0 can confirm it. Promote the new server first/],
-  ["VVV", { kind: "add", server: parseServerLine(4, "zk4:2888:3888", false) }, /needs a client port/],
-])("%s rejects %j", (letters, request, reason) => {
-  expect(outcome(letters, request, true)).toMatch(reason);
+  [
+    "3 voters, 1 lagging observer",
+    { kind: "promote", id: 4 },
+    /^server 4 is behind the leader. Only a server that has caught up/,
+  ],
+  [
+    "1 voter, 1 observer",
+    { kind: "replace", id: 1, by: 2 },
+    /only 0 can confirm it. Promote the new server first/,
+  ],
+  ["3 voters", { kind: "add", server: parseServerLine(4, "zk4:2888:3888", false) }, /needs a client port/],
+])("%s rejects %j", (ensemble, request, reason) => {
+  expect(outcome(ensemble, request, true)).toMatch(reason);
 });
 
 it("an observer that replaces an observer gets no vote", () => {
-  expect(outcome("VVVOO", { kind: "replace", id: 4, by: 5 })).toBe("1 edits: 1 2 3 5o");
+  expect(outcome("3 voters, 2 observers", { kind: "replace", id: 4, by: 5 })).toBe(
+    "1 edits: voters 1 2 3, observers 5",
+  );
 });
 
 it("a change of observers does not depend on the voters' health", () => {
-  expect(outcome("VvvO", { kind: "remove", ids: [4] })).toBe("1 edits: 1 2 3");
+  expect(outcome("1 voter, 2 stopped voters, 1 observer", { kind: "remove", ids: [4] })).toBe(
+    "1 edits: voters 1 2 3",
+  );
 });
 
-function withGroups(letters: string) {
-  const states = statesOf(letters);
+function withGroups(ensemble: string) {
+  const states = statesOf(ensemble);
   return { ...states, membership: { ...states.membership, hierarchy: { groups: [], weights: [] } } };
 }
 
 it("an ensemble with groups is left to reconfig", () => {
-  const states = withGroups("VVV");
+  const states = withGroups("3 voters");
   expect(planMemberChange(states, { kind: "add", server: server(4) })).toEqual({
     rejection: expect.stringContaining("groups or weights"),
   });
@@ -209,11 +241,11 @@ it("an ensemble with groups is left to reconfig", () => {
 });
 
 it.each([
-  ["VVVVV", 2],
-  ["VVVVvO", 1],
-  ["Vvv", 0],
-])("%s tolerates %i failures", (letters, count) => {
-  expect(failuresTolerated(statesOf(letters), statesOf(letters).membership)).toBe(count);
+  ["5 voters", 2],
+  ["4 voters, 1 stopped voter, 1 observer", 1],
+  ["1 voter, 2 stopped voters", 0],
+])("%s tolerates %i failures", (ensemble, count) => {
+  expect(failuresTolerated(statesOf(ensemble), statesOf(ensemble).membership)).toBe(count);
 });
 
 it("edits leave the members sorted by id", () => {
@@ -221,7 +253,7 @@ it("edits leave the members sorted by id", () => {
     { joining: [], leaving: [1] },
     { joining: [server(1)], leaving: [] },
   ];
-  expect(applyEdits(statesOf("VVV").membership, edits).servers.map(({ id }) => id)).toEqual([1, 2, 3]);
+  expect(applyEdits(statesOf("3 voters").membership, edits).servers.map(({ id }) => id)).toEqual([1, 2, 3]);
 });
 
 it.each([
@@ -242,7 +274,7 @@ it("a founder that waits for a seed names it", () => {
 });
 
 describe("a server that joins", () => {
-  const members = statesOf("VVVO").membership;
+  const members = statesOf("3 voters, 1 observer").membership;
   const CAUGHT_UP = { isCaughtUp: true, isShutOut: false, wasListed: false };
 
   it("starts if it is listed, and otherwise enters as an observer", () => {

@@ -23,6 +23,7 @@ test("between two signs of its client, one interruption or election gives a sess
         sessions.trackRecovered(id, TIMEOUT_MS, 0);
       }
       const session = sessions.get(id)!;
+      // The model: when the session must expire, and what has given it extra time since its client was last heard.
       let nowMs = 0;
       let interruption = 1;
       let expiryMs = TIMEOUT_MS + TICK_MS;

@@ -88,10 +88,12 @@ test("a new host starts as an observer under the lock, and is promoted only afte
     probe: async () => {},
   }));
   const { steps } = site;
-  vi.mocked(RolloutLock.prototype.acquire).mockImplementation(async () => void steps.push("lock"));
+  vi.mocked(RolloutLock.prototype.acquire).mockImplementation(
+    async () => void steps.push("acquire the lock"),
+  );
   vi.spyOn(RolloutLock.prototype, "release").mockImplementation(async () => {
     await new Promise(setImmediate);
-    steps.push("release");
+    steps.push("release the lock");
   });
   const rejections = ["busy", undefined, "behind"];
   const membership = membershipIn(
@@ -101,8 +103,11 @@ test("a new host starts as an observer under the lock, and is promoted only afte
     new MemberEditor({ client: idleClient(), status: async () => "", async pause() {} }),
     {
       change: async (request) => {
-        steps.push(request(membership).kind);
-        return { rejection: rejections.shift() };
+        const rejection = rejections.shift();
+        steps.push(
+          `${request(membership).kind} is ${rejection === undefined ? "accepted" : `rejected as ${rejection}`}`,
+        );
+        return { rejection };
       },
       memberStates: async () => ({ membership }),
     },
@@ -112,7 +117,20 @@ test("a new host starts as an observer under the lock, and is promoted only afte
     { timeoutMs: 5000, settleMs: 0 },
     { print: () => {}, editMembers: (_servers, _options, work) => work(editor) },
   ).run();
-  expect(steps.join()).toBe("lock,4 install,4 commit,add,add,promote,add,promote,lock,release");
+  // The site records each step on a host as the host's id and the step's name.
+  const onNewHost = (step: string): string => `4 ${step}`;
+  expect(steps).toEqual([
+    "acquire the lock",
+    onNewHost("install"),
+    onNewHost("commit"),
+    "add is rejected as busy",
+    "add is accepted",
+    "promote is rejected as behind",
+    "add is accepted",
+    "promote is accepted",
+    "acquire the lock",
+    "release the lock",
+  ]);
   expect(site.hosts[3]!.live["zoo.cfg"]).toContain("server.4=zk4.invalid:2888:3888:observer");
   expect(savedPlan(site.path("ensemble"))).toMatchObject({ joining: [], hosts: { length: 4 } });
 });

@@ -17,9 +17,9 @@ async function run(line: string, ...states: string[]) {
   const read = vi
     .spyOn(MemberEditor.prototype, "memberStates")
     .mockRejectedValue(new Error("read too often"));
-  for (const letters of states) read.mockResolvedValueOnce(statesOf(letters));
+  for (const ensemble of states) read.mockResolvedValueOnce(statesOf(ensemble));
   vi.spyOn(MemberEditor.prototype, "change").mockImplementation(async (requestFor) => {
-    const members = statesOf("VVV").membership;
+    const members = statesOf("3 voters").membership;
     requests.push(requestFor(members));
     return { summary: "it", isChange: true, members };
   });
@@ -48,10 +48,14 @@ test.each(["remove", "remove 1 --above 2", "remove 1x", "add 4 zk4", "add 4 zk4:
 );
 
 test.each([
-  ["4", ["VVVo", "VVVb", "VVVO"], "Waiting until server 4 has caught up.\n"],
-  ["4 --json", ["VVVb", "VVVO"], ""],
-  ["4", ["VVVO"], ""],
-  ["9", ["VVVb"], ""],
+  [
+    "4",
+    ["3 voters, 1 stopped observer", "3 voters, 1 lagging observer", "3 voters, 1 observer"],
+    "Waiting until server 4 has caught up.\n",
+  ],
+  ["4 --json", ["3 voters, 1 lagging observer", "3 voters, 1 observer"], ""],
+  ["4", ["3 voters, 1 observer"], ""],
+  ["9", ["3 voters, 1 lagging observer"], ""],
 ])("promote %s --wait polls through %j", async (args, states, err) => {
   expect(await run(`promote ${args} --wait 600`, ...states)).toMatchObject({
     code: 0,
@@ -62,13 +66,15 @@ test.each([
 });
 
 test("list marks only serving members as behind, and does not call the leader of its followers down", async () => {
-  expect(JSON.parse((await run("list --json", "VVvb")).out)).toMatchObject({
+  expect(
+    JSON.parse((await run("list --json", "2 voters, 1 stopped voter, 1 lagging observer")).out),
+  ).toMatchObject({
     voters: 3,
     tolerates: 0,
     members: [false, false, false, true].map((isBehind) => ({ isBehind })),
   });
   // The followers have a leader, so the silent voter serves.
-  expect((await run("list", "VVvb")).out).toMatch(
+  expect((await run("list", "2 voters, 1 stopped voter, 1 lagging observer")).out).toMatch(
     /not reachable from here +- .*follower, behind +0x63.*a quorum serves/s,
   );
 });
@@ -80,7 +86,7 @@ test.each([
   "list through a leader with %d followers in sync, which are hidden, reports any loss",
   async (followers, inSync) => {
     vi.spyOn(MemberLocator.prototype, "word").mockResolvedValue(`zk_synced_followers\t${followers}\n`);
-    const states = statesOf("Vvv");
+    const states = statesOf("1 voter, 2 stopped voters");
     const probes = new Map(states.probes).set(1, { ...states.probes.get(1)!, state: "leader" });
     vi.spyOn(MemberEditor.prototype, "memberStates").mockResolvedValue({ ...states, probes });
     const list = (...flags: string[]) =>
