@@ -7,7 +7,7 @@ import { inTurn } from "../shared/conflicts.ts";
 import { type Deadline, startDeadline, type WaitOptions } from "../shared/deadline.ts";
 import { ERRORS, sharedIdentityError, WARNINGS, warn } from "../shared/report.ts";
 import { retry, retryAcrossSessions } from "../shared/retry.ts";
-import { retryWrite, sendWrite, settlesSoon } from "../shared/writes.ts";
+import { retryWrite, sendWrite, waitWhileConnected } from "../shared/writes.ts";
 import { childrenIfExists } from "../shared/znode-calls.ts";
 import { textOf } from "../shared/znode-path.ts";
 import { Lock } from "./lock.ts";
@@ -93,7 +93,7 @@ export class Lease {
         return await this.#obtainLocked(deadline);
       } finally {
         // The result stands, and the lease could end during an outage, so the release may finish in the background.
-        await deadline.until(settlesSoon(this.#client, hold.release())).catch(() => {});
+        await deadline.until(waitWhileConnected(this.#client, hold.release())).catch(() => {});
       }
     });
   }

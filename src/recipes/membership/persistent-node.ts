@@ -6,7 +6,7 @@ import { Deadline, startDeadline, type WaitOptions } from "../shared/deadline.ts
 import { awaitRemoval, withinSession } from "../shared/deletion.ts";
 import { CLEANED_UP, Lifecycle, OPEN, RESET, type Work } from "../shared/lifecycle.ts";
 import { REPORTS } from "../shared/report.ts";
-import { settlesSoon } from "../shared/writes.ts";
+import { waitWhileConnected } from "../shared/writes.ts";
 import { readStat } from "../shared/znode-calls.ts";
 import { MaintainedZnode } from "./maintained-znode.ts";
 
@@ -154,7 +154,7 @@ export class PersistentNode implements AsyncDisposable {
     if (this.#isPersistent) await awaitRemoval(this.#client, removed, (late) => this.#lifecycle.warn(late));
     else await withinSession(this.#client, removed);
     if (this.#lastingWrites.size > 0)
-      await settlesSoon(this.#client, Promise.allSettled(this.#lastingWrites));
+      await waitWhileConnected(this.#client, Promise.allSettled(this.#lastingWrites));
   }
 
   [Symbol.asyncDispose](): Promise<void> {

@@ -21,7 +21,7 @@ import { Lifecycle } from "../shared/lifecycle.ts";
 import { Mutex } from "../shared/mutex.ts";
 import { ERRORS } from "../shared/report.ts";
 import { awaitCleanup, settlesWithin } from "../shared/shutdown.ts";
-import { settlesSoon } from "../shared/writes.ts";
+import { waitWhileConnected } from "../shared/writes.ts";
 import { hexGuid } from "../shared/znode-path.ts";
 import { withResult } from "./failing-machines.ts";
 import {
@@ -284,7 +284,7 @@ export class ScheduledJob implements AsyncDisposable {
       // The work has had its effect, so a deadline only ends the wait.
       await deadline
         .until(awaitCleanup(this.#client, this.#released))
-        .catch(() => settlesSoon(this.#client, this.#released));
+        .catch(() => waitWhileConnected(this.#client, this.#released));
     };
     const abandon = (): Promise<void> => {
       const error = new MissedRunError(this.path, claim.dueMs, "abandoned");

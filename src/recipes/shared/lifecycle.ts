@@ -12,7 +12,7 @@ import { Deadline } from "./deadline.ts";
 import { Denials } from "./denials.ts";
 import { type ErrorSink, type ReportOptions, report, warn } from "./report.ts";
 import { isOversized, OVERSIZED_PAUSE_MS } from "./retry.ts";
-import { settlesSoon } from "./writes.ts";
+import { waitWhileConnected } from "./writes.ts";
 
 /** Name the methods with which a recipe starts a `PersistentNode`, and undoes that. Subclasses cannot collide with them. */
 export const OPEN: unique symbol = Symbol("open");
@@ -111,7 +111,7 @@ export class Lifecycle {
     } catch (error) {
       if (cannotBeUndone?.() && !this.hasEnded) {
         const grace = new AbortController();
-        await settlesSoon(this.#client, ready(new Deadline(this.#name, { signal: grace.signal })));
+        await waitWhileConnected(this.#client, ready(new Deadline(this.#name, { signal: grace.signal })));
         grace.abort();
         if (!this.hasEnded && isReady()) return;
       }

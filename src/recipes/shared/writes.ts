@@ -26,7 +26,7 @@ export interface KnownZnode {
  * Waits for `work`, but for at most `graceMs`, and only while the client stays connected. Resolves with whether `work`
  * has settled, and never rejects.
  */
-export function settlesSoon(
+export function waitWhileConnected(
   client: Client,
   work: Promise<unknown>,
   graceMs = REPLY_GRACE_MS,
@@ -60,7 +60,7 @@ export async function sendWrite<T>(
   try {
     await deadline.until(Promise.allSettled([reply]));
   } catch (limit) {
-    if (!(await settlesSoon(client, reply))) cancel?.abort();
+    if (!(await waitWhileConnected(client, reply))) cancel?.abort();
     return reply.catch((error) => {
       const isUnanswered = error instanceof AbortedError || isConnectionLost(error);
       throw isUnanswered ? (limit as ZooKeeperError).withOutcome(outcomeOf(error)) : error;

@@ -28,7 +28,7 @@ import {
   keepOutcomeOf,
   REPLY_GRACE_MS,
   sendWrite,
-  settlesSoon,
+  waitWhileConnected,
   writeTo,
 } from "../shared/writes.ts";
 import { ensurePersistent, readStat, readZnode } from "../shared/znode-calls.ts";
@@ -163,7 +163,7 @@ export class TwoPhaseCommit {
     try {
       await deadline.until(Promise.allSettled([decided]));
     } catch (limit) {
-      if (!(await settlesSoon(client, decided, 2 * REPLY_GRACE_MS))) {
+      if (!(await waitWhileConnected(client, decided, 2 * REPLY_GRACE_MS))) {
         hasRejected = true;
         decided.catch((error) => report(`the decision of ${this.path} was not stored`, error, { client }));
         throw (limit as ZooKeeperError).withOutcome("unknown");
