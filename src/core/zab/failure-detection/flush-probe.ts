@@ -3,7 +3,10 @@ import type { PeerOutbox } from "../peer-outbox.ts";
 /** A leader change takes this many flushes in series, and at least as many round trips. */
 export const CHANGE_STEPS = 3;
 
-/** Measures on demand how long a flush takes. The log cannot tell: it may be idle, or on another disk than the epochs. */
+/**
+ * Measures how long this member would take to store an epoch, by asking the host to flush a small file. The flushes of
+ * the log do not show that, because the log may be idle, or on another disk than the epoch files.
+ */
 export class FlushProbe {
   readonly #outbox: PeerOutbox;
   #startedMs: number | undefined;

@@ -16,17 +16,24 @@ import type { StatusSender } from "./status-sender.ts";
 const CHECKS = 6;
 /** A report is repeated at each of the first checks, and then twice per detection time. */
 const EAGER_REPORTS = 4;
-/** For this long after a leader has shown that it is starved, it gets this many detection times. */
+/** For `STARVED_MS` after a leader was starved of processor time, it gets `STARVED_PATIENCE` detection times. */
 const STARVED_MS = 10_000;
 const STARVED_PATIENCE = 4;
-/** A longer change would cost the shortest sessions, so a member with extended leases waits for `syncLimit`. */
+/**
+ * A leader change that takes more ticks than this would cost the shortest sessions. If it would take that long, a
+ * member whose leases are extended makes no report, and waits for `syncLimit`.
+ */
 const CHANGE_TICKS_MAX = 2;
 const NEVER = Number.POSITIVE_INFINITY;
 
 /**
  * Detects a leader that has fallen silent without closing its links (decision 48). A learner that does not hear its
  * leader keeps following it, and reports that to the other members. A member leaves its leader only when a quorum of
- * voters has made such a report, which corresponds to the pre-vote of Raft.
+ * voters has made such a report, so a minority that is cut off cannot depose a healthy leader. This corresponds to the
+ * pre-vote of Raft. Reports only decide when an election begins, so a wrong one costs time but no data.
+ *
+ * This class also handles the other status messages of a member that serves: the queries about probes
+ * (`leader-probes.ts`), and the promises that followers make to each other while their leader is silent.
  */
 export class LeaderMonitor {
   readonly limit: ElectionLimit;
@@ -35,16 +42,17 @@ export class LeaderMonitor {
   readonly #leave: (reason: string, silentSid: number) => void;
   /** The role in which this member serves, or null if it does not. */
   #role: Role | null = null;
-  /** That role, if this member follows a leader that the other voters could replace. */
+  /** The same role, if it is a learner's and the voters are a quorum without the leader. Only then are checks made. */
   #learner: Learner | undefined;
   #view: QuorumView | undefined;
   #checkedAtMs = 0;
-  /** The consecutive checks that found no sign of the leader, and when the last sign before them came. */
+  /** How many checks in a row have found no sign of the leader, and the time of the last sign before them. */
   #missed = 0;
   #heardAtMs = 0;
   #isReporting = false;
   /** When each voter last reported the leader as silent. A report counts for one detection time. */
   readonly #reports = new Map<number, number>();
+  /** When the reports must be counted again, because a report has arrived or a link has closed. */
   #countAtMs = NEVER;
   /** The leader that this member has left, and until when its claim to lead is ignored. */
   #deposed: { readonly sid: number; readonly untilMs: number } | undefined;
@@ -79,7 +87,8 @@ export class LeaderMonitor {
     const role = current?.isServing ? current : null;
     if (role === this.#role && view === this.#view) return;
     if (role !== this.#role) {
-      // An early election needs a quorum's reports, so the next one needs one of the same voters.
+      // Every voter that has made a report starts the limit, whatever has ended its role. An early election needs the
+      // reports of a quorum, and two quorums share a voter, so that voter prevents the next early election.
       if (this.#isReporting) this.limit.deposed(this.#role!.leaderSid);
       if (role !== null) this.limit.serviceBegan();
       this.#checkedAtMs = nowMs;
@@ -94,14 +103,22 @@ export class LeaderMonitor {
     this.#learner = role instanceof Learner && containsAllQuorums(view, others) ? role : undefined;
   }
 
-  /** A leader that returns may have missed the reports, so it counts the links that were closed in its absence. */
+  /**
+   * Called before the role learns that a link has closed. A leader that returns from a pause may have missed the
+   * reports about it. If a follower closes its link after it has been out of contact, the leader therefore counts that
+   * as a report. Any other closed link may end the quorum for which the leader has stayed, so it counts again.
+   */
   linkClosing(link: LinkId): void {
     const sid = this.#role instanceof Leader ? this.#role.silentFollowerOn(link) : undefined;
     if (sid !== undefined) this.#reported(sid);
     else if (this.#reports.size > 0) this.#countAtMs = this.#context.nowMs;
   }
 
-  /** The reports are counted first and only here, so this member's own is sent before the election replaces it. */
+  /**
+   * Counts the reports, and then sends what is due. Reports are counted only here, before the check, and never in the
+   * step that makes this member's own report. Leaving the leader in that step would begin an election, whose vote would
+   * replace the report before it was sent to the others.
+   */
   tick(current: Role | null): void {
     this.observe(current);
     const { nowMs } = this.#context;
@@ -119,14 +136,15 @@ export class LeaderMonitor {
     if (learner.heardAtMs !== this.#heardAtMs) {
       this.#heardAtMs = learner.heardAtMs;
       this.#missed = 0;
-      // The host would repeat the last report on a new link, however old it is.
+      // The leader is back, so the report is withdrawn. The host would otherwise repeat it on any new election link,
+      // however old it is by then.
       if (this.#isReporting) peerOutbox.forgetNotifications();
       this.#isReporting = false;
     }
     if (!learner.probes.isWaiting) learner.probes.send(() => {});
-    // Whatever has delayed this process may have delayed the leader too.
+    // A late check does not count, because whatever has delayed this process may have delayed the leader too.
     if (isLate) return;
-    // The next leader could not count on a member that is stopping.
+    // A member that is stopping makes no report, because the next leader could not count on it for its quorum.
     if (this.#context.isStopping) return;
     const overdue = this.#countMissed(learner);
     if (overdue >= 0 && this.#leaveMaster(learner)) return;
@@ -140,7 +158,8 @@ export class LeaderMonitor {
       this.#context.notice("warn", `${silence}: asking the other members whether they hear it`);
     }
     this.#isReporting = true;
-    // Nobody counts an observer's report. It only asks the voters whether they have left.
+    // Nobody counts an observer's report. The observer sends it only to learn from the voters' replies whether they
+    // have left the leader.
     const others = learner.state === "observing" ? [] : view.committed.servers.map(({ id }) => id);
     const members = new Set([...votersOf(view), ...others]);
     members.delete(sid);
@@ -148,7 +167,10 @@ export class LeaderMonitor {
     this.#reported(sid);
   }
 
-  /** Leases allow for one detection time, so a longer wait needs an extension. */
+  /**
+   * Asks the other voters for promises (`leases/lease-promises.ts`). The leases of this member's clients leave room for
+   * one detection time of silence, so they need an extension if the member waits longer for its leader.
+   */
   #requestPromises(learner: Learner): void {
     const { nowMs, promises, sid, view } = this.#context;
     if (this.#missed < CHECKS || learner.state === "observing" || !learner.isLeaderBound) return;
@@ -161,8 +183,9 @@ export class LeaderMonitor {
   }
 
   /**
-   * Counts a check that has found no sign of the leader, and returns by how many checks the leader is overdue. It also
-   * gets the time that replacing it would take, so a needless election at most doubles an outage.
+   * Counts a check that has found no sign of the leader, and returns by how many checks the leader is overdue. The
+   * result is negative while the leader must not be reported. Besides the detection time, the leader gets as long as it
+   * would take to replace it, so a needless election at most doubles an outage.
    */
   #countMissed(learner: Learner): number {
     const { detectionTimeMs, flushProbe, nowMs, promises, roundTrips, tickMs } = this.#context;
@@ -183,13 +206,15 @@ export class LeaderMonitor {
     }
     const diskChecks =
       isLimited || (isTooSlow && promises.extension.untilMs > nowMs) ? NEVER : checksFor(flushMs);
+    // This member times its own disk from half a detection time before a report could be due.
     if (overdue >= -CHECKS / 2 && overdue < diskChecks) flushProbe.start(nowMs);
     return overdue - diskChecks;
   }
 
   /**
-   * An observer needs no agreement to change its master. That closes all its connections, so it waits until the silence
-   * has begun to cost connections anyway. Their clients can then come back before they give up their sessions.
+   * Leaves a silent observer master, and returns whether it has. An observer needs nobody's agreement for that. But the
+   * change closes all its client connections, so it waits until the silence has ended a lease, and thus costs
+   * connections anyway. The clients can then still come back before they give up their sessions.
    */
   #leaveMaster({ masterSid, leaderSid, heardAtMs }: Learner): boolean {
     if (masterSid === leaderSid || this.#context.server!.leases!.endedAtMs <= heardAtMs) return false;
@@ -205,7 +230,11 @@ export class LeaderMonitor {
     return 1;
   }
 
-  /** Whether this is the vote of a deposed leader that has returned. Rejoining it would close all connections. */
+  /**
+   * Whether a notification says that the leader which this member has just deposed still leads. Such a leader may
+   * return from its pause during the election. Its claim is ignored, because rejoining the same leader would close all
+   * client connections.
+   */
   isStaleClaim(from: number, payload: Uint8Array): boolean {
     return (
       this.#deposed?.sid === from &&
@@ -219,12 +248,14 @@ export class LeaderMonitor {
     const { kind, leaderSid, epoch } = message;
     const role = this.#role;
     const isOwnLeader = role?.leaderSid === leaderSid && epoch === currentEpoch;
-    // Voters that cannot reach each other keep their leader, so an observer waits until they have left.
+    // An observer does not count `silent`, only `leaderless`. Voters that cannot reach each other keep their leader
+    // although each has reported it, so the observer waits until they have really left.
     if (isOwnLeader && kind === "silent" && role.state === "observing") this.#context.silentSid = leaderSid;
     else if (isOwnLeader && (kind === "silent" || kind === "leaderless")) this.#reported(from);
     if (kind === "silent") {
       const hasLeft = current?.leaderSid !== leaderSid || currentEpoch > epoch;
-      // A reply would replace this member's own report, if that has not been sent yet.
+      // A member that reports the same leader does not reply. The host keeps only the newest unsent message for each
+      // peer, so the reply could replace that report.
       if (!this.#isReporting || !isOwnLeader)
         this.#sender.send([from], {
           ...message,
@@ -239,10 +270,12 @@ export class LeaderMonitor {
       if (isGranted) promises.promise(from);
       this.#sender.send([from], { ...message, kind: isGranted ? "promised" : "noted" });
     } else if (kind === "promised" && isOwnLeader) {
+      // The token has only the low 32 bits of the time at which this member sent its request.
       promises.granted(from, Math.floor(nowMs) - ((nowMs - message.token) >>> 0));
     }
   }
 
+  /** Whether this member has not heard its leader for half a detection time. Only then does it grant `extend`. */
   get #isMissingLeader(): boolean {
     return this.#missed >= CHECKS / 2 && this.#learner?.heardAtMs === this.#heardAtMs;
   }
@@ -255,9 +288,11 @@ export class LeaderMonitor {
   }
 
   /**
+   * Ends the role if a quorum of voters has reported its leader, and returns whether it has.
+   *
    * A report still counts if its sender has heard the leader again since. All members therefore reach the same
    * decision, and none leaves alone when the leader returns at that moment. The leader itself stays while a quorum is
-   * connected, because voters that cannot reach each other have not counted each other's reports.
+   * connected to it: voters that cannot reach each other have not counted each other's reports, and still follow.
    */
   #leaveIfAgreed(role: Role): boolean {
     const { nowMs, view } = this.#context;

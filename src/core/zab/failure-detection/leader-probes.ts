@@ -9,19 +9,32 @@ const QUERY_MAX_MS = 800;
 const NEVER = Number.POSITIVE_INFINITY;
 
 /**
- * A learner's probes (`session-probe.ts`). A probe is confirmed by its reply, which waits behind all txns on the link.
- * If that takes long, the learner asks for the result on the election port, so that lag does not end its leases.
+ * Sends a learner's probes (`session-probe.ts`), and tracks which of them the leader has confirmed. A confirmed probe
+ * renews the leases of the sessions that were reported before it, and shows that the leader is not silent.
+ *
+ * The usual confirmation is the leader's reply on the link. That reply waits behind all txns that were queued before
+ * it, so a learner that lags by seconds would disconnect its clients although its leader is healthy. If a probe has
+ * waited too long, the learner therefore sends a *query* on the election port, where no txns are queued. Each probe
+ * carries a token, and the answer to the query is the token of the last probe that the leader has confirmed.
+ *
+ * Probes are confirmed in the order in which they were sent, and each only once, by whichever answer comes first.
  */
 export class LeaderProbes {
   readonly #context: PeerContext;
   readonly #link: LeaderLink;
   /** The callback of each unconfirmed probe, oldest first. */
   readonly #unconfirmed = new Fifo<() => void>();
-  /** The replies that are still due on the link. Some of their probes may be confirmed already. */
+  /** How many replies have not arrived on the link yet. A query may already have confirmed some of their probes. */
   #repliesDue = 0;
-  /** The token of the oldest unconfirmed probe. It starts at random, so that a result for another link never matches. */
+  /**
+   * The token of the oldest unconfirmed probe; the later probes have the following numbers. The first token is random,
+   * so that a late answer about the probes of an earlier link does not confirm a probe of this one.
+   */
   #token: number;
-  /** When the probe that is being timed was sent. Only one without predecessors is, so a pause is measured once. */
+  /**
+   * When the probe was sent whose round trip is being measured. A probe is measured only if no other one was waiting,
+   * so that one pause of the leader gives one long round trip, not one for each probe that it has delayed.
+   */
   #timedAtMs: number | undefined;
   /** When the last probe was confirmed, or the wait for the next confirmation began. */
   #progressMs = 0;
@@ -58,12 +71,14 @@ export class LeaderProbes {
     this.#scheduleQuery(QUERY_MS);
   }
 
-  /** Handles the reply to the oldest probe that has had none. */
+  /**
+   * Handles a reply on the link. It confirms the oldest probe, unless a query has already confirmed the one it is for.
+   */
   replied(): void {
     if (this.#repliesDue > 0 && --this.#repliesDue < this.#unconfirmed.length) this.#confirm(1);
   }
 
-  /** Handles the result of a query: the probe with this token and all earlier ones are confirmed. */
+  /** Handles the answer to a query: the probe with this token and all earlier ones are confirmed. */
   confirmedUpTo(token: number): void {
     const index = (token - this.#token) | 0;
     if (index >= 0 && index < this.#unconfirmed.length) this.#confirm(index + 1);

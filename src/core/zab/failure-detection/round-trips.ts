@@ -1,9 +1,9 @@
-/** How long a member's probes take. It outlasts the roles, because the next leader is behind the same network. */
+/** The round-trip time of this member's probes. It is kept across roles, as an estimate for the next leader. */
 export class RoundTrips {
   #lastMs = 0;
   #typicalMs = 0;
 
-  /** The shorter of the last two, so that one pause of a leader does not count. */
+  /** The shorter of the last two round trips, so that one pause of a leader does not count. */
   get typicalMs(): number {
     return this.#typicalMs;
   }

@@ -3,18 +3,23 @@ import { stateIn } from "../../election/notification.ts";
 import type { PeerContext } from "../peer-context.ts";
 import { encodeStatus, type StatusMessage } from "./status-message.ts";
 
-/** One message can double Apache's wait, and the rest is a margin. */
+/** Apache waits `FINALIZE_WAIT_MS` for a better vote. One message can double that wait, and the rest is a margin. */
 const QUIET_MS = 3 * FINALIZE_WAIT_MS;
 
 /**
- * Sends status messages without stalling an election. Apache restarts its wait for a better vote at every notification,
- * even one that it ignores. So a server that has just voted or won gets only one message, unless it replies.
+ * Sends status messages without stalling the election of an Apache server.
  *
- * Apache also repeats its vote only after a silence, which doubles each time. For messages about a silent leader, the
- * pause therefore lasts as long as this member can go on sending them.
+ * Apache ends an election only after a time without any notification, and restarts that wait even for a notification
+ * that it ignores. Regular status messages would keep it from ever deciding. So a server that has just voted or won
+ * gets one message and then a pause, which ends early if the server replies.
+ *
+ * Apache also repeats its own vote only after a silence, which doubles each time, and a member that joins the election
+ * late depends on that repetition. For the messages about a silent leader, the pause therefore lasts for `syncLimit`,
+ * which is as long as this member can go on sending them.
  */
 export class StatusSender {
   readonly #context: PeerContext;
+  /** By server id: when its pause began, and whether it has had the one message that the pause allows. */
   readonly #paused = new Map<number, { readonly sinceMs: number; hasSent: boolean }>();
 
   constructor(context: PeerContext) {
@@ -39,7 +44,7 @@ export class StatusSender {
     return Math.max(QUIET_MS, this.#context.syncLimitMs);
   }
 
-  /** The election is over, so the votes that were received until now call for no more silence. */
+  /** Ends all pauses, because the election is over. */
   established(): void {
     this.#paused.clear();
   }

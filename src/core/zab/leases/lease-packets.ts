@@ -10,11 +10,14 @@ export interface LeaseMessage {
   /** The number of the round, and its start on the leader's clock. The reply repeats both. */
   readonly round: number;
   readonly leaderMs: number;
-  /** On the follower's clock: the end of its extension (or 0) in a query, and the current time in a reply. */
+  /**
+   * A time on the follower's clock. In a query it is the end of the follower's extension, or 0 if there is none. In a
+   * reply it is the current time.
+   */
   readonly followerMs: number;
-  /** The members that need a promise in a query, and those that have one in a reply. */
+  /** In a query, the members to which the follower must make a promise. In a reply, those to which it has one. */
   readonly holders: readonly number[];
-  /** In a query, the members whose extension has been revoked or has ended. */
+  /** In a query, the members whose extension has been revoked or has ended, so that promises to them may end early. */
   readonly released: readonly number[];
   /** The sender's settings. */
   readonly timing: LeaseTiming | undefined;

@@ -17,28 +17,39 @@ interface PromisingMember {
   readonly syncLimitMs: number;
 }
 
-// These are in ticks.
 /** A promise outlasts its extension by this time, in which clients notice the closed connection and reconnect. */
 export const MARGIN_TICKS = 1;
-/** What remains of a revoked extension, so that a confirmation can arrive first. */
+/** A revoked extension lasts this much longer, so that the leader can confirm the sessions before their leases end. */
 const REVOKED_TICKS = 1 / 2;
 /** The extension that a follower gets from the other voters while their leader is silent. */
 const SILENCE_TICKS = 2;
 
 /**
- * A voter's promises, and the extension of its own leases. A promise to a member, its *holder*, means that this voter
- * consents to no expiry without that member's report. docs/internals/session-leases.md has the argument.
+ * Keeps the promises that this voter has made to other members, and the extension of its own leases.
+ *
+ * A member that gets no confirmation from its leader closes its client connections when their leases end, because the
+ * others could expire those sessions and give their locks to somebody else. That is unnecessary while no session can
+ * expire. A voter can therefore *promise* a member, the *holder* of the promise, to consent to no expiry until that
+ * member has reported its active sessions. A member that has the promises of a quorum *extends* its leases.
+ *
+ * Every promise must outlast the extension that rests on it. If a promise ended first, the leader could expire a
+ * session whose client is still being answered by the holder, and two clients would hold one lock.
+ * docs/internals/session-leases.md has the whole argument.
  */
 export class LeasePromises {
   readonly extension: LeaseExtension = new LeaseExtension();
   readonly #context: PromisingMember;
-  // The end of each promise by its holder. A leader cannot release those made during a silence, which it did not order.
+  // The three maps give the end of each promise by the id of its holder. A promise is ordered by a leader's LEASE,
+  // assumed by `assume`, or made to another follower while the leader is silent. A leader cannot release the last kind,
+  // because it did not order them.
   readonly #ordered = new Map<number, number>();
   readonly #assumed = new Map<number, number>();
   readonly #duringSilence = new Map<number, number>();
-  /** When this member sent the latest request that each voter has granted. */
+  /** For each voter, when this member sent the latest `extend` request that the voter has granted. */
   readonly #granted = new Map<number, number>();
-  /** Until then, an extension may last that was computed from this other timing. */
+  /**
+   * Until this time, some member may have an extension that was computed from `#otherTiming`, not from our settings.
+   */
   #mixedUntilMs = Number.NEGATIVE_INFINITY;
   #otherTiming: LeaseTiming | undefined;
 
@@ -46,12 +57,15 @@ export class LeasePromises {
     this.#context = context;
   }
 
-  /** The extension that a round gives. A follower learns of it up to a tick later, and must have `syncLimit` left. */
+  /**
+   * The length of the extension that a round of LEASE gives, counted from the start of the round. A follower learns of
+   * its extension up to a tick later, and must still have `syncLimit` left then.
+   */
   get roundMs(): number {
     return this.#context.syncLimitMs + this.#context.tickMs;
   }
 
-  /** How long a promise lasts that a round has ordered. */
+  /** How long a promise lasts that a leader has ordered: the extension and the margin. */
   get lengthMs(): number {
     return promiseMsOf(this.#context);
   }
@@ -61,7 +75,10 @@ export class LeasePromises {
     return { tickMs, syncLimitMs };
   }
 
-  /** The timing with which the next process must assume promises. Call it when this member joins a leader. */
+  /**
+   * The timing to write to disk when this member joins a leader. After a restart, the member assumes promises of that
+   * length. So while longer promises from other settings may still last, those settings are stored instead of ours.
+   */
   get timingToStore(): LeaseTiming {
     const other = this.#otherTiming;
     return other !== undefined && this.#isTimingMixed && promiseMsOf(other) > this.lengthMs
@@ -73,13 +90,19 @@ export class LeasePromises {
     return this.#context.nowMs < this.#mixedUntilMs;
   }
 
-  /** Whether promises with this timing match this member's extensions. Earlier versions do not report theirs. */
+  /**
+   * Whether another member has the same `tickTime` and `syncLimit`, so that its promises are long enough for this
+   * member's extensions. Earlier versions do not report their timing, and are taken to agree.
+   */
   agreesWith(timing: LeaseTiming | undefined): boolean {
     const { tickMs, syncLimitMs } = this.#context;
     return timing === undefined || (timing.tickMs === tickMs && timing.syncLimitMs === syncLimitMs);
   }
 
-  /** Notes the timing of another member, or of this member's previous process. */
+  /**
+   * Notes the timing of another member, or of this member's previous process. If it differs from ours, no promise is
+   * released early for as long as a promise lasts with that timing.
+   */
   noteTiming(timing: LeaseTiming | undefined): void {
     if (timing === undefined || this.agreesWith(timing)) return;
     const untilMs = this.#context.nowMs + promiseMsOf(timing);
@@ -92,27 +115,39 @@ export class LeasePromises {
     return Math.max(...kinds.map((promises) => promises.get(holder) ?? Number.NEGATIVE_INFINITY));
   }
 
+  /** The other members to which this voter has a promise that has not ended. */
   get holders(): number[] {
     return this.#holdersIn(this.#ordered, this.#assumed, this.#duringSilence);
   }
 
-  /** Whether a promise lasts that is not merely assumed. */
+  /** Whether this voter has really made a promise that has not ended. Assumed promises do not count. */
   get hasPromised(): boolean {
     return this.#holdersIn(this.#ordered, this.#duringSilence).length > 0;
   }
 
-  /** Stands in for promises that a restart has erased, or that the voters of an earlier configuration have made. */
+  /**
+   * Acts as if this voter had just made a promise to each of `holders`.
+   *
+   * Promises are not stored, so a voter that restarts has forgotten them. After a reconfig, an extension may rest on
+   * the promises of the old voters, which a quorum of the new ones need not include. In both cases a quorum could
+   * otherwise consent to an expiry while a member still serves its clients under an extension. An ensemble with an
+   * oracle has no extensions, so nothing is assumed there.
+   */
   assume(holders: Iterable<number>): void {
     if (this.#context.oracle !== undefined) return;
     const endMs = Math.max(this.#endAfter(this.roundMs), this.#mixedUntilMs);
     for (const holder of holders) this.#assumed.set(holder, endMs);
   }
 
-  /** Applies a leader's query. */
+  /**
+   * Applies a leader's LEASE: makes the promises that it orders, shortens those that it releases, and takes or gives up
+   * this member's own extension. The leader applies its own LEASE in the same way.
+   */
   follow({ holders, released, followerMs, timing }: LeaseMessage): void {
     const { nowMs, sid, tickMs } = this.#context;
     this.noteTiming(timing);
-    // The leader infers from its own timing that an extension has ended.
+    // A released promise must still cover the remainder of a revoked extension. The leader infers from its own settings
+    // that an extension has ended, so its releases are ignored while other settings may be in use.
     const releasedMs = this.#isTimingMixed
       ? Number.POSITIVE_INFINITY
       : this.#endAfter(REVOKED_TICKS * tickMs);
@@ -138,7 +173,11 @@ export class LeasePromises {
     this.#duringSilence.set(holder, this.#endAfter(SILENCE_TICKS * this.#context.tickMs));
   }
 
-  /** Counts such a promise of `voter`, which this member requested at `requestedMs`. */
+  /**
+   * Counts the promise that `voter` has made while the leader is silent, and extends the leases once a quorum has
+   * promised. The extension counts from `requestedMs`, when this member sent its request, because each of those
+   * promises began later. A reply that is delayed therefore cannot make the extension outlast a promise.
+   */
   granted(voter: number, requestedMs: number): void {
     const { sid, tickMs, view } = this.#context;
     this.#granted.set(voter, requestedMs);
@@ -156,12 +195,16 @@ export class LeasePromises {
     invariant(oracle === undefined || this.#assumed.size === 0, "promises are assumed despite an oracle");
   }
 
-  /** A removed voter keeps following, but a voter that restarts assumes no promise to it. */
+  /**
+   * Only a voter takes an extension. A removed voter keeps following the leader, but a voter that restarts assumes no
+   * promise to it, so its sessions could expire during the extension.
+   */
   #extend(untilMs: number): void {
     const { nowMs, sid, view } = this.#context;
     if (votersOf(view).has(sid)) this.extension.extend(untilMs, nowMs);
   }
 
+  /** The end of a promise that begins now and must cover an extension of this length. */
   #endAfter(extensionMs: number): number {
     return this.#context.nowMs + extensionMs + MARGIN_TICKS * this.#context.tickMs;
   }

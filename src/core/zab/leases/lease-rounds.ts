@@ -13,26 +13,39 @@ interface Reply extends LeaseMessage {
 }
 
 /**
- * A leader's rounds of LEASE packets. They obtain a quorum's consent before sessions expire, and its promises
- * (`lease-promises.ts`) for the members without which the running voters are no quorum.
+ * Runs the leader's rounds of LEASE packets. In a round, the leader sends LEASE to its followers, and each follower
+ * reports its active sessions and replies. The rounds have two purposes:
+ *
+ * - Consent. A session that has timed out expires only after a quorum has replied, and after every member to which that
+ *   quorum has made a promise has reported too. Such a member may still be answering the session's client.
+ * - Extension. If the running voters are no quorum without some member, that member becomes a *holder*. The leader
+ *   orders promises to the holders, and tells them how long they may extend their leases once a quorum has replied.
+ *
+ * `lease-promises.ts` explains promises, and docs/internals/session-leases.md has the argument.
  */
 export class LeaseRounds {
   readonly #context: PeerContext;
   readonly #learners: ServedLearners;
+  /** The latest reply on each follower's link. */
   readonly #replies = new WeakMap<ServedLearner, Reply>();
   /** When each follower's link last ended. The other members have been absent since this leader began to serve. */
   readonly #leftMs = new Map<number, number>();
   #servingSinceMs = NEVER;
   #round = 0;
+  /** When the latest round began. */
   #startedMs = Number.NEGATIVE_INFINITY;
+  /** The members for which the rounds currently order promises. */
   #holders: readonly number[] = [];
-  /** The first round whose replies show that only these holders have an extension. */
+  /**
+   * A follower that has replied to this round or a later one knows the current holders. It has therefore given up its
+   * extension, unless it is one of them.
+   */
   #holdersRound = 0;
-  /** The end of their extension, once a quorum has promised it. */
+  /** The end of the holders' extension on this leader's clock, or undefined until a quorum has promised it. */
   #extendedUntilMs: number | undefined;
-  /** The holders whose reports the last count of consent lacked. */
+  /** The members whose reports were missing when consent was last counted. They are only named in the log. */
   #missing: readonly number[] = [];
-  /** The wait for consent that the log has named, until it ends. */
+  /** The wait that was logged last, so that each wait is logged once. Undefined while no session waits. */
   #reportedWait: string | undefined;
 
   constructor(context: PeerContext, learners: ServedLearners) {
@@ -40,7 +53,7 @@ export class LeaseRounds {
     this.#learners = learners;
   }
 
-  /** When sessions time out for which no round has begun. */
+  /** When the next session times out, unless a round has already begun since that time. */
   get nextDeadline(): number {
     const dueMs = this.#dueMs;
     return dueMs > this.#startedMs ? dueMs : NEVER;
@@ -54,6 +67,10 @@ export class LeaseRounds {
     return [...this.#learners].filter(({ isObserver, phase }) => !isObserver && phase === "serving");
   }
 
+  /**
+   * Begins a round when a session has timed out, and with each regular ping while there are promises or waiting
+   * sessions.
+   */
   tick(isPingDue: boolean): void {
     const { nowMs, promises } = this.#context;
     if (isPingDue) this.#reportWait();
@@ -68,7 +85,7 @@ export class LeaseRounds {
     if (isRepeated || nowMs >= this.nextDeadline) this.#start();
   }
 
-  /** Names what timed-out sessions still wait for, once the last round has had time to finish. */
+  /** Logs what the sessions that have timed out still wait for, once the last round has had time to finish. */
   #reportWait(): void {
     const { nowMs, server, tickMs } = this.#context;
     const lateMs = nowMs - tickMs / 4;
@@ -85,18 +102,23 @@ export class LeaseRounds {
     return this.#context.nowMs - lastContactMs <= this.#context.tickMs;
   }
 
-  /** Releases the promises that the new followers have brought or made needless. */
+  /**
+   * Called when this leader begins to serve, and when a learner joins it. It begins a round, in order to release the
+   * promises that a restarted follower has assumed, or that the larger quorum no longer needs.
+   */
   joined(): void {
     this.#servingSinceMs = Math.min(this.#servingSinceMs, this.#context.nowMs);
-    // The first quorum of a term is usually about to grow.
+    // Holders are revised here, but not chosen for the first time. A new leader begins with a bare quorum, whose
+    // members would all be holders, and the other followers usually join a moment later.
     if (this.#holders.length > 0) this.#chooseHolders();
     this.requireNewReplies();
     this.#start();
   }
 
   /**
-   * Call it when a voter may have assumed promises. Earlier replies must not release those, because a member can have
-   * obtained an extension during a silence since its last reply.
+   * Stops treating earlier replies as proof that a follower has no extension. Call it when a voter may have assumed
+   * promises. A follower can have obtained an extension from that voter since its last reply, while this leader was
+   * silent. If the old reply released the assumed promise, a lock could expire while its client is still connected.
    */
   requireNewReplies(): void {
     this.#holdersRound = this.#round + 1;
@@ -106,6 +128,7 @@ export class LeaseRounds {
     if (!isObserver && phase === "serving") this.#leftMs.set(sid, this.#context.nowMs);
   }
 
+  /** Handles a follower's reply to LEASE, which can complete both the consent to an expiry and an extension. */
   replied(follower: ServedLearner, message: LeaseMessage): void {
     const { nowMs, promises, sid, view } = this.#context;
     const isFirst = !this.#knowsHolders(follower);
@@ -116,8 +139,10 @@ export class LeaseRounds {
     const promised = this.#followers.filter(
       (each) => this.#canPromise(each) && (this.#replies.get(each)?.round ?? 0) >= message.round,
     );
+    // The extension counts from the start of the round, because each of these followers made its promises after that.
     if (containsAllQuorums(view, new Set([sid, ...promised.map((each) => each.sid)])))
       this.#extendedUntilMs = message.leaderMs + promises.roundMs;
+    // The extension or the release that this reply allows reaches the followers only with another round.
     if (isFirst) this.#start();
   }
 
@@ -130,7 +155,10 @@ export class LeaseRounds {
     return (this.#replies.get(follower)?.round ?? -1) >= this.#holdersRound;
   }
 
-  /** Returns whether the holders have changed. They stay while no quorum is heard, which is when they matter. */
+  /**
+   * Chooses as holders the members without which the running voters are no quorum, and returns whether the holders have
+   * changed. While no quorum is heard they stay as they are, because that is when their extension is needed.
+   */
   #chooseHolders(): boolean {
     const { oracle, sid, view } = this.#context;
     const heard = this.#followers.filter((each) => this.#isHeard(each));
@@ -146,14 +174,18 @@ export class LeaseRounds {
     return true;
   }
 
-  /** Whether a member that is not a holder has revoked its extension, or has been absent for longer than any lasts. */
+  /**
+   * Whether a member that is not a holder is known to have no extension, so that the promises to it may be released. It
+   * must either have given its extension up, or have been absent for longer than any extension lasts.
+   */
   #hasNoExtension(member: number): boolean {
     const { nowMs, promises, sid } = this.#context;
     if (member === sid) return true;
     const learner = [...this.#learners].find((each) => each.sid === member && each.phase === "serving");
     if (learner === undefined)
       return nowMs - (this.#leftMs.get(member) ?? this.#servingSinceMs) >= promises.lengthMs;
-    // A former voter revokes its extension when it begins to serve, which precedes its first report.
+    // An observer may be a former voter. It gives its extension up when it begins to serve, which is before its first
+    // report of sessions.
     if (learner.isObserver) return learner.reportedBeforeMs > 0;
     return !learner.makesPromises || this.#knowsHolders(learner);
   }
@@ -172,19 +204,25 @@ export class LeaseRounds {
     promises.follow({ ...query, followerMs: untilMs ?? 0 });
     for (const follower of followers) {
       const reply = this.#replies.get(follower);
-      // The reply's time in transit shortens the extension, so the clocks need not agree.
+      // This converts the end of the extension to the follower's clock, as if its last reply had taken no time to
+      // arrive. Any time in transit makes the extension end earlier, never later, so the two clocks need not agree.
       const followerMs = reply && untilMs !== undefined ? reply.followerMs + untilMs - reply.receivedMs : 0;
       if (follower.makesPromises) peerOutbox.send(follower.link, encodeLease({ ...query, followerMs }));
     }
     this.#countConsent(nowMs);
   }
 
-  /** Lets the sessions expire that had timed out at `timeMs`, if a quorum and its holders have reported since. */
+  /**
+   * Lets the sessions expire that had timed out at `timeMs`, if a quorum consents. A voter consents when it has replied
+   * to a round that began at that time or later, and so has every member to which it has made a promise. A follower
+   * that does not understand LEASE counts as having replied.
+   */
   #countConsent(timeMs: number): void {
     const { promises, server, sid, tickMs } = this.#context;
     const hasReplied = (learner: ServedLearner): boolean =>
       !learner.makesPromises || (this.#replies.get(learner)?.leaderMs ?? -NEVER) >= timeMs;
-    // A holder that has just rejoined has closed its connections, and no longer reports their sessions.
+    // A holder that has just rejoined has closed its old connections, and no longer reports their sessions. Its report
+    // counts only after the margin, in which those clients notice the closed connection and reconnect.
     const reporters = this.#followers.filter(
       (each) => hasReplied(each) && timeMs - each.servingSinceMs >= MARGIN_TICKS * tickMs,
     );
