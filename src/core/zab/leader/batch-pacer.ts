@@ -7,15 +7,21 @@ import { FlushTime } from "./flush-time.ts";
 const FLUSH_MS_MIN = 1.5;
 /** On a slower disk, a delay of one flush could matter to a timeout. */
 const FLUSH_MS_MAX = 100;
-/** A prompt write arrives within this many flush times after its session's previous write was committed. */
+/** A write is *prompt* if it arrives within this many flush times after its session's previous write was committed. */
 const RETURN_FLUSHES = 0.7;
-/** It also arrives within this many after that write was sent, which excludes slow networks. */
+/**
+ * A prompt write must also arrive within this many flush times after the previous write was sent to the logs, which
+ * excludes slow networks. No proposal waits longer than this after the last batch.
+ */
 const DEADLINE_FLUSHES = 2.5;
 /** Batches are paced while this share of the recent writes is prompt. */
 const PROMPT_SHARE_MIN = 0.8;
-/** A synchronous write takes about this many flush times without pacing. A longer mean cycle suspends pacing. */
+/**
+ * A *cycle* is the time from one paced batch to the next. A synchronous write takes about this many flush times without
+ * pacing, so pacing is suspended if the mean cycle is longer.
+ */
 const CYCLE_FLUSHES_MAX = 1.7;
-/** Each attempt begins with this mean, so that a few slow cycles do not end it. */
+/** The mean cycle starts at this value whenever pacing is tried, so that a few slow cycles do not suspend it. */
 const CYCLE_FLUSHES_INITIAL = 1.6;
 const SUSPENSION_FLUSHES = 300;
 /** The weight of a new sample in the moving averages. */
@@ -28,12 +34,16 @@ interface Write {
   readonly session: string;
   readonly zxid: Zxid;
   readonly isPrompt: boolean;
-  /** The session's next write is prompt until this time. It is set by the commit, so a pipelined write never is. */
+  /**
+   * The session's next write is prompt if it arrives by this time. The time is set when this write is committed, so the
+   * write of a client that does not wait for replies is never prompt.
+   */
   returnByMs: number;
 }
 
 /**
- * Decides when the leader sends its proposals to the logs of all members (decision 32).
+ * Decides when the leader sends its proposals to the logs of all members (decision 32). It affects only speed: a
+ * proposal that waits is in no log, and has not been acknowledged to anybody.
  *
  * A synchronous client's next write arrives just after the disks have begun another flush, so it takes two flushes. If
  * most writes are of that kind, proposals wait until all those clients have returned, and then share one flush.
@@ -43,8 +53,9 @@ export class BatchPacer {
   readonly #latest = new Map<string, Write>();
   /** The committed writes whose sessions may still return promptly, oldest first. */
   readonly #replied = new Fifo<Write>();
-  /** The numbers of prompt writes in `#latest` that have been sent, and that have not. */
+  /** How many sessions the next batch waits for: their latest write was prompt, and has been sent to the logs. */
   #awaited = 0;
+  /** How many sessions have returned: their latest write is prompt, and has not been sent yet. */
   #returned = 0;
   #sent: Zxid = ZXID_ZERO;
   #sentAtMs = 0;
@@ -53,6 +64,7 @@ export class BatchPacer {
   #cycleFlushes = CYCLE_FLUSHES_INITIAL;
   #suspendedUntilMs = NO_WAIT;
   #isPacing = false;
+  /** Whether every proposal that was sent has been committed. */
   #isIdle = true;
   #deadlineMs = NO_WAIT;
 
@@ -64,7 +76,8 @@ export class BatchPacer {
   /** A write has been given its zxid. */
   proposed(id: SessionId, zxid: Zxid, nowMs: number): void {
     if (this.#latest.size === 0 && !this.#suitsDisk) return;
-    // A pause of all clients has delayed nothing, so it does not count as a slow cycle.
+    // If the first write of a batch arrives after the deadline, all clients have paused. Pacing has delayed nothing
+    // then, so that time must not count as a slow cycle.
     if (zxid === this.#sent + 1 && nowMs >= this.#deadlineMs) this.#isPacing = false;
     const session = id.key;
     const previous = this.#latest.get(session);
@@ -72,7 +85,8 @@ export class BatchPacer {
     if (previous !== undefined) this.#forget(previous);
     this.#promptShare += (Number(isPrompt) - this.#promptShare) * SAMPLE_WEIGHT;
     if (this.#isPacing && this.#promptShare < PROMPT_SHARE_MIN) {
-      // An abandoned cycle counts as the longest, or a load near the threshold would be delayed again and again.
+      // An abandoned cycle counts as one of the greatest length. Otherwise a load near the threshold would start and
+      // abandon pacing again and again, and be delayed each time without ever causing a suspension.
       this.#countCycle(DEADLINE_FLUSHES, nowMs);
       this.#isPacing = false;
     }
@@ -85,7 +99,8 @@ export class BatchPacer {
   sent(zxid: Zxid, nowMs: number): void {
     if (this.#isPacing && (this.#isIdle || nowMs >= this.#deadlineMs)) {
       this.#countCycle(Math.min((nowMs - this.#sentAtMs) / this.#flushTime.ms, DEADLINE_FLUSHES), nowMs);
-      // If this batch queues behind an overdue flush, later proposals can still join it.
+      // The deadline has passed while the previous flush is still running. This batch queues behind that flush, and
+      // later proposals can still join it there, so they must not wait.
       if (!this.#isIdle) this.#isPacing = false;
     }
     this.#expire(nowMs);
@@ -107,7 +122,8 @@ export class BatchPacer {
   committed(session: SessionId, zxid: Zxid, sentAtMs: number, nowMs: number): void {
     this.#flushTime.committed(nowMs - sentAtMs);
     this.#isIdle = zxid === this.#sent;
-    // Pacing begins only here, between two flushes. Later, a delayed proposal would miss a batch that is queued.
+    // Pacing begins only here, between two flushes. If it began at another time, a proposal could be held back from a
+    // batch that is already queued for the disk.
     this.#isPacing =
       this.#promptShare >= PROMPT_SHARE_MIN && this.#suitsDisk && nowMs >= this.#suspendedUntilMs;
     if (this.#latest.size === 0) return;

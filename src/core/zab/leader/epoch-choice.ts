@@ -22,8 +22,14 @@ interface Deps {
 }
 
 /**
- * Chooses the leader's epoch (quorum-protocol 3.2). It must be higher than any that a quorum has accepted, and a quorum
- * must acknowledge it. Learners that connect later are sent the same epoch.
+ * Chooses the leader's epoch (quorum-protocol 3.2) in two steps. First a quorum reports the epochs that it has
+ * accepted, and the leader chooses a higher one. Then a quorum accepts that epoch with ACKEPOCH, which also reports how
+ * far each learner's history reaches. Learners that connect later are sent the same epoch.
+ *
+ * The data depends on these steps, not on the election. A server's acceptance of an epoch counts only once, so two
+ * leaders cannot both get a quorum for one epoch and give the same zxid to different txns. And a learner whose history
+ * is newer than the leader's is not counted. Every committed txn is on a quorum, so a leader that lacks one finds no
+ * quorum.
  */
 export class EpochChoice {
   readonly #context: PeerContext;
@@ -31,8 +37,9 @@ export class EpochChoice {
   /** Participants that have reported their accepted epoch, and those that have acknowledged the new one. */
   readonly #connecting = new Set<number>();
   readonly #electing = new Set<number>();
-  /** The latest txn that one of them knows to be committed, and has lost. */
+  /** The latest committed txn that this leader or one of its learners once had, and has lost from its disk. */
   #lost: Zxid = ZXID_ZERO;
+  /** Whether a quorum has accepted the new epoch. */
   #isAcknowledged = false;
   /** The voters that have kept their data, and had no txn that this leader lacked when it was elected. */
   readonly #intact = new Set<number>();
@@ -62,7 +69,10 @@ export class EpochChoice {
     this.#count();
   }
 
-  /** False if this learner waits for the epoch's quorum, but was not counted: it had accepted that epoch before. */
+  /**
+   * Whether this learner can help the leader to get a quorum. It cannot if the epoch still lacks its quorum and the
+   * learner's ACKEPOCH was not counted, for example because it had accepted this epoch on an earlier connection.
+   */
   mayCount({ phase, sid }: ServedLearner): boolean {
     return this.#isAcknowledged || phase !== "electing" || this.#electing.has(sid);
   }
@@ -99,14 +109,16 @@ export class EpochChoice {
       this.#inform(learner);
       return;
     }
+    // Epochs are finite, so a server outside the configuration must not be able to raise the epoch.
     if (isKnown(sid, this.#context.view)) leadership.epoch = Math.max(leadership.epoch, acceptedEpoch + 1);
     if (learner.countsIn(this.#context.view)) this.#connecting.add(sid);
     this.#choose();
   }
 
   /**
-   * Handles a learner that cannot follow. The epoch is raised only for a voter that has compared the histories and
-   * would join. Otherwise the higher epoch would let this history win elections against the voter's.
+   * Handles a learner that cannot follow. A DECLINE without a reason means that the learner has compared the histories
+   * and would join, but has accepted a higher epoch. Only for such a voter does the leader raise its epoch. If it did
+   * so for a voter that rejects its history, the higher epoch would let this history win elections against the voter's.
    */
   #declined(learner: ServedLearner, data: Uint8Array | null): void {
     const { leadership, learners, roll } = this.#deps;
@@ -137,6 +149,7 @@ export class EpochChoice {
     context.lineage?.propose(start, isOrigin ? [...votersOf(context.view)] : undefined);
     context.notice("info", `proposing epoch ${leadership.epoch}`);
     const { committed, lastSeen } = context.view;
+    // A configuration from a static file has no version. The first leader proposes it with the start of its epoch.
     if (context.options.server.allowsReconfig && committed.version === 0 && (lastSeen?.version ?? 0) === 0) {
       context.setLastSeen({ ...committed, version: makeZxid(leadership.epoch, 0) });
     }
@@ -154,7 +167,8 @@ export class EpochChoice {
     const tree = lineage && { root: rootSampleOf(database), lastChange: history.lastChange ?? lastProposed };
     const offer = lineage && { ...lineage, lastProposed, tree };
     const packet = encodeLeaderInfo(epoch, offer);
-    // The epoch of a serving leader is on its disk, so the learner need not wait for the txns that are being flushed.
+    // LEADERINFO promises that the epoch is on the leader's disk. For a serving leader that is already true, so the
+    // packet need not wait for the txns that are being flushed.
     if (phase === "broadcast") this.#context.peerOutbox.send(learner.link, Uint8Array.from(packet));
     else this.#context.peerOutbox.sendDurable(learner.link, packet);
   }
@@ -175,6 +189,7 @@ export class EpochChoice {
     const currentEpoch = reader.readInt();
     if (data.length >= 12 && isKnown(learner.sid, context.view))
       this.#lost = Math.max(this.#lost, reader.readZxid()) as Zxid;
+    // The epoch -1 marks a reply that must not count (`learner/epoch-acceptance.ts`).
     const counts = currentEpoch !== -1 && learner.countsIn(context.view);
     const { currentEpoch: ownEpoch, lastZxid: ownZxid, lineage } = this.#own;
     const isNewer = isAhead(currentEpoch, zxid, ownEpoch, ownZxid);
@@ -191,6 +206,7 @@ export class EpochChoice {
     learner.phase = "electing";
     // The learner is silent while it waits for the rest of the quorum.
     learner.deadlineMs = context.nowMs + context.initLimitMs;
+    // A member that reports no epoch, although it may have had this history, may have lost txns that it acknowledged.
     const isWiped = currentEpoch === 0 && ownEpoch > 0 && mayHaveJoined(lineage, learner.sid);
     if (counts) this.#electing.add(learner.sid);
     if (counts && !isNewer && !isWiped) this.#intact.add(learner.sid);
@@ -202,7 +218,11 @@ export class EpochChoice {
     else this.#count();
   }
 
-  /** Whether Zab's argument holds: a quorum with its data lacks every txn that this leader lacks. */
+  /**
+   * Whether it is certain that no txn which this leader lacks was ever committed. Zab concludes that because a quorum
+   * lacks those txns too, but that holds only if the members of the quorum have kept their data. Otherwise the epoch is
+   * marked as unverified, and a member that returns with more txns treats them as doubtful (`lineage/verdict.ts`).
+   */
   get #isVerified(): boolean {
     return this.#lost <= this.#own.lastZxid && this.#context.isQuorum(this.#intact);
   }

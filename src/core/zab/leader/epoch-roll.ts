@@ -7,7 +7,7 @@ import type { ServedLearner } from "../serving-learners/served-learner.ts";
 import type { ServedLearners } from "../serving-learners/served-learners.ts";
 import type { Proposals } from "./proposals.ts";
 
-/** The connection from an epoch change to its leader. */
+/** What an epoch change reads from its leader, and reports to it. */
 export interface EpochRollEvents {
   /** The leader's current epoch. */
   readonly epoch: number;
@@ -16,9 +16,10 @@ export interface EpochRollEvents {
 }
 
 /**
- * - `draining`: what was proposed is being committed, further writes wait
- * - `accepting`: LEADERINFO of the next epoch has gone out
- * - `leading`: a quorum has accepted it, NEWLEADER has gone out
+ * The stages of an epoch change:
+ * - `draining`: the outstanding proposals are being committed, and further writes wait
+ * - `accepting`: the leader has sent LEADERINFO with the next epoch
+ * - `leading`: a quorum has accepted that epoch, and the leader has sent NEWLEADER
  */
 type Stage = "idle" | "draining" | "accepting" | "leading";
 
@@ -26,9 +27,10 @@ type Stage = "idle" | "draining" | "accepting" | "leading";
 const COUNTER_LAST = COUNTER_MAX - 1;
 
 /**
- * Begins the next epoch without an election when the counter is used up. It runs all phases of Zab over the existing
- * links, with an empty synchronisation. Clients stay connected and writes wait. Apache's learners do not support this,
- * so if one is connected the leader steps down, as Apache's does.
+ * Begins another epoch without an election, when the zxids of the current one are used up, or when the epoch must be
+ * raised ({@link raise}). It runs all phases of Zab over the existing links, with an empty synchronisation. Clients
+ * stay connected, and writes wait. Apache's learners do not support this, so if one is connected when the zxids are
+ * used up, the leader steps down, as Apache's does.
  */
 export class EpochRoll implements EpochGuard {
   readonly #context: PeerContext;
@@ -67,7 +69,11 @@ export class EpochRoll implements EpochGuard {
     return this.#context.nowMs >= this.#deadlineMs;
   }
 
-  /** A voter cannot join during the change. If that is stuck, an election can replace a failed follower by this voter. */
+  /**
+   * Called when a voter is turned away because the epoch is changing. If the change has already taken twice the
+   * detection time, it may be waiting for a follower that has failed. The leader then gives up at once, because an
+   * election can form a quorum with this voter instead.
+   */
   voterWaits(): void {
     const { detectionTimeMs, initLimitMs, nowMs } = this.#context;
     const startedMs = this.#deadlineMs - initLimitMs;
@@ -160,7 +166,8 @@ export class EpochRoll implements EpochGuard {
    */
   epochAcknowledged(learner: ServedLearner, lastZxid: Zxid): boolean {
     if (!this.#requested.has(learner) || this.#accepted.has(learner)) return false;
-    // An epoch without txns ends where the one before did.
+    // The learner must have exactly the leader's history. That ends with the last txn, which is from an earlier epoch
+    // if the current one has had none.
     if (this.#stage === "accepting" && lastZxid !== this.#context.lastZxid) return false;
     this.#accepted.add(learner);
     if (this.#stage !== "accepting") this.#sendNewLeader(learner);
@@ -207,7 +214,9 @@ export class EpochRoll implements EpochGuard {
   }
 
   /**
-   * The leader's log counts towards commits in the new epoch, so the leader itself must have stored the epoch (F20).
+   * Resumes the writes once a quorum that includes the leader has stored the new epoch as its current one. The leader
+   * cannot be left out, because its log counts towards the next commits. If it crashed with the old epoch on its disk,
+   * it would lose the election to servers that have the new epoch but lack those txns (fault scenario F20).
    */
   #finish(): void {
     if (!this.#acked.has(this.#context.sid) || !this.#context.isQuorum(this.#acked)) return;

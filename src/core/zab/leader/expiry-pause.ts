@@ -3,8 +3,9 @@ import type { PeerContext } from "../peer-context.ts";
 import type { ServedLearners } from "../serving-learners/served-learners.ts";
 
 /**
- * Keeps sessions from expiring for time in which this leader was paused or heard from no quorum. Their clients could
- * not reach it then, or the leases made them wait.
+ * Postpones the expiry of sessions after an *interruption*: a time in which this leader was paused, or heard from no
+ * quorum. Clients could not keep their sessions alive then, because they could not reach the leader, or because the
+ * leases had disconnected them. Without the extra time, live clients would lose their sessions and their locks.
  */
 export class ExpiryPause {
   readonly #context: PeerContext;
@@ -12,7 +13,7 @@ export class ExpiryPause {
   #checkedAtMs: number;
   /** When the current interruption began, or undefined if there is none. */
   #sinceMs: number | undefined;
-  /** The number of the current or next interruption, and of the last one in the log. */
+  /** The number of the current or next interruption, and that of the last one that was logged. */
   #interruption = 1;
   #reported = 0;
 
@@ -26,7 +27,7 @@ export class ExpiryPause {
   check(): void {
     const { hasLeases, nowMs, tickMs, server } = this.#context;
     if (!hasLeases) return;
-    // A follower replies to two pings in every tick.
+    // A follower replies to two pings in every tick, so a whole tick without a check or a quorum is an interruption.
     const recentMs = nowMs - tickMs;
     const isInterrupted =
       server !== null && (this.#checkedAtMs < recentMs || !this.#hasHeardQuorum(recentMs));

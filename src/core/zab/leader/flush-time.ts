@@ -1,10 +1,10 @@
 import { ZXID_ZERO, type Zxid } from "../../../protocol/zxid.ts";
 
 const SAMPLE_WEIGHT = 1 / 8;
-/** How much longer than a commit a representative flush may take. */
+/** The leader's flush is representative of the ensemble if it takes at most this many times as long as a commit. */
 const COMMIT_TIMES_MAX = 1.5;
 
-/** Estimates the duration of one flush, from the leader's own disk. */
+/** Estimates for the `BatchPacer` how long one flush takes, from the leader's own flushes and from the commits. */
 export class FlushTime {
   #ownMs = 0;
   #commitMs = 0;

@@ -6,10 +6,10 @@ import type { ServedLearner } from "../serving-learners/served-learner.ts";
 import type { Proposals } from "./proposals.ts";
 
 /**
- * How far a leader has come (quorum-protocol 3.2, 3.9). Its phases:
- * - `discovery`: an epoch is sought that a quorum has not accepted before
- * - `synchronization`: the epoch is accepted, a quorum is to acknowledge it and then the leader's history
- * - `broadcast`: a quorum has both; clients are served
+ * The phase that a leader has reached, and the deadline by which it must reach the next (quorum-protocol 3.2, 3.9):
+ * - `discovery`: the leader collects the accepted epochs of a quorum, in order to choose a higher one
+ * - `synchronization`: the leader has chosen its epoch, and waits until a quorum has accepted it and stored its history
+ * - `broadcast`: a quorum has done both, and the leader serves clients
  */
 export class Leadership {
   readonly #context: PeerContext;
@@ -18,6 +18,7 @@ export class Leadership {
   #deadlineMs = 0;
   /** The deadlines of the followers that are receiving a large tree or log, until the broadcast begins. */
   readonly #transfers = new Map<LinkId, number>();
+  /** When one of those transfers last made progress. */
   #progressedMs = 0;
   /** When each voter last looked for a leader, before the broadcast. */
   readonly #lookedAtMs = new Map<number, number>();
@@ -64,11 +65,15 @@ export class Leadership {
     this.#deadlineMs = this.#context.nowMs + this.#context.initLimitMs;
   }
 
-  /** Waits for a quorum until `deadlineMs`, or until the link ends. Giving up would only repeat the long transfer. */
+  /**
+   * Notes that the transfer of the history to a follower has made progress. The leader then waits for its quorum until
+   * that follower's deadline, or until its link ends, because giving up would only repeat the long transfer.
+   */
   awaitTransfer({ link, sid, deadlineMs }: Pick<ServedLearner, "link" | "sid" | "deadlineMs">): void {
     if (this.#phase !== "broadcast") this.#transfers.set(link, deadlineMs);
     this.#progressedMs = this.#context.nowMs;
-    // Its last vote took another connection, and may have arrived late.
+    // This follower has joined. Its last vote came through the election port and may have arrived late, so that vote
+    // must not make it look like a voter that still waits to join.
     this.#lookedAtMs.delete(sid);
   }
 
@@ -77,14 +82,15 @@ export class Leadership {
   }
 
   /**
-   * Whether this leader must give up waiting for its quorum. A follower that is silent beyond `initLimit` may have
-   * failed, and then not every voter can join. So it gets that extra time only while none is left out.
+   * Whether this leader must give up waiting for its quorum. A follower is silent while it stores a large tree, so it
+   * gets more time than `initLimit`. But it may also have failed. The extra time therefore applies only while no other
+   * voter waits to join, which means that every voter that has looked for a leader has been in contact since.
    */
   isOverdue(learners: Iterable<ServedLearner>): boolean {
     const { initLimitMs, nowMs } = this.#context;
     if (nowMs >= this.deadlineMs) return true;
     if (nowMs < Math.max(this.#deadlineMs, this.#progressedMs + initLimitMs)) return false;
-    // A link that has been silent since then may be left over from before a crash of that voter.
+    // A link alone proves nothing. If it has been silent since the vote, it may be from before a crash of that voter.
     const hasJoined = ([voter, lookedAtMs]: [number, number]): boolean =>
       [...learners].some(
         ({ sid, phase, lastContactMs }) =>

@@ -17,6 +17,9 @@ import type { Leadership } from "./leadership.ts";
 /**
  * Takes learners from the agreed epoch to UPTODATE (quorum-protocol 3.4, 3.9). It sends them the leader's history and
  * counts who has stored it. The leader is established when a quorum has.
+ *
+ * The leader must not serve earlier. Its history may end with txns that no earlier leader committed. Until a quorum has
+ * stored them under the new epoch, another leader could continue without them, after clients had seen them.
  */
 export class LearnerActivation {
   readonly #context: PeerContext;
@@ -65,7 +68,8 @@ export class LearnerActivation {
     const { proposals } = this.#leadership;
     learner.phase = "syncing";
     learner.deadlineMs = nowMs + initLimitMs;
-    // A truncation may be all that the learner gets, so no transfer would allow for its reload.
+    // After TRUNC the learner reloads its data, and is silent meanwhile. The time for that is granted when a transfer
+    // makes progress, but TRUNC may be followed by no transfer at all.
     if (learner.syncMode === "TRUNC") this.progress(learner.link);
     learner.isForwarding = true;
     if (!learner.isObserver) oracle?.followerJoined(learner.sid);
@@ -127,6 +131,7 @@ export class LearnerActivation {
     return holders;
   }
 
+  /** Whether a quorum will have stored this leader's history once this learner has (see `planSync`). */
   #isHistorySafeWith(learner: ServedLearner): boolean {
     if (this.#leadership.phase === "broadcast") return true;
     const { view } = this.#context;
@@ -135,6 +140,7 @@ export class LearnerActivation {
     return this.#context.isQuorum(holders);
   }
 
+  /** Tries again to synchronise the learners that had to wait until a quorum has the history. */
   #startWaiting(): void {
     for (const learner of [...this.#learners]) if (learner.phase === "waiting") this.start(learner);
   }
@@ -145,7 +151,10 @@ export class LearnerActivation {
     this.#startWaiting();
   }
 
-  /** Records that the learner has this history. The learners store that too, because any of them may lead next. */
+  /**
+   * Records in the lineage that a learner has had this history, so that a later leader can tell an emptied member from
+   * a new one. The learners are sent the lineage and store it too, because any of them may lead next.
+   */
   #shareLineage(joined: ServedLearner): void {
     const { lineage, peerOutbox, sid } = this.#context;
     if (lineage === undefined) return;

@@ -45,8 +45,11 @@ export class LearnerRequests {
   }
 
   /**
-   * Handles a PING, which lists the sessions that were active at the learner. Apache learns of them once per regular
-   * ping. A further report therefore counts from the next one, or sessions would expire sooner than there.
+   * Handles a learner's PING, which lists the sessions that were active there, and restarts their timeouts.
+   *
+   * An Apache leader gets one such report for each of its regular pings. A Menagerie learner sends further reports in
+   * between, with its probes. Their timeouts are counted from the next regular ping, when Apache would have learned of
+   * that activity. Otherwise the sessions would expire sooner than they do on Apache.
    */
   touched(learner: ServedLearner, data: Uint8Array | null, nextPingMs: number): void {
     const { nowMs, server } = this.#context;
@@ -95,8 +98,9 @@ export class LearnerRequests {
     const reader = new JuteReader(data);
     const session = reader.readInt64();
     const timeoutOrSid = reader.readInt();
-    // The client has returned in time, however long its reply has to wait.
+    // The client has returned in time, so its session must not expire while the reply waits.
     if (!session.isZero()) this.#context.server?.learnerClients.touch(session);
+    // A learner's own probe is never held, because its reply may overtake the others, and its leases depend on it.
     if (this.#holdsWrites() && !(session.isZero() && timeoutOrSid === (learner.sid | 0))) {
       const kept = new Uint8Array(data);
       this.#held.push({ learner, handle: () => this.revalidate(learner, kept) });
@@ -125,9 +129,11 @@ export class LearnerRequests {
   }
 
   /**
-   * Reports to a learner whether a session is alive, and makes the learner its owner. The reply waits for its earlier
-   * proposals. A learner matches txns to requests by session and cxid, and a program that resumes a session counts its
-   * cxids from the start, so an old txn could be mistaken for a new one.
+   * Tells a learner whether a session is alive, and makes the learner its owner.
+   *
+   * The reply waits until the session's earlier proposals are committed. A learner matches txns to requests by session
+   * and cxid, and a program that resumes a session counts its cxids from the start. If an old txn were committed after
+   * the reply, it could acknowledge a new write with the same cxid, which the leader has not even received.
    */
   #replyToRevalidation(learner: ServedLearner, session: SessionId, timeoutMs: number): void {
     const { peerStats, server } = this.#context;

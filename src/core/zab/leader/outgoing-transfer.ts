@@ -49,10 +49,11 @@ interface OutgoingTransferDeps {
 interface Attempt {
   readonly listener: TransferListener;
   readonly requested: number | undefined;
-  /** Why an election is needed, or undefined for a directed transfer. */
+  /** Why no successor can be named, so that the leader must step down for an election. Otherwise undefined. */
   readonly blocker: string | undefined;
   /** The followers that have replied, in order, and whether each is willing to lead. */
   readonly replies: Map<ServedLearner, boolean>;
+  /** The followers that have reported a slow disk or an unreachable quorum port. */
   readonly impaired: Set<ServedLearner>;
   successor: ServedLearner | undefined;
   isDraining: boolean;
@@ -60,7 +61,16 @@ interface Attempt {
   beganMs: number;
 }
 
-/** The leader's part of a planned change of leader: offer, drain, name the successor (decision 47). */
+/**
+ * The leader's part of a planned change of leader (decision 47). It has three steps:
+ *
+ * - Offer: the leader asks its followers whether they are ready, and chooses a successor. Writes continue.
+ * - Drain: new writes are held until every proposal is committed, and the successor has acknowledged the last one.
+ * - Hand over: the leader sends the successor's id to its learners, and ends its role.
+ *
+ * If the first or second step fails, the leader releases the held writes and continues. If Apache's members prevent a
+ * direct transfer, the leader checks that the followers can elect a leader, drains, and steps down.
+ */
 export class OutgoingTransfer {
   readonly #context: PeerContext;
   readonly #deps: OutgoingTransferDeps;
@@ -79,7 +89,10 @@ export class OutgoingTransfer {
     return this.#attempt === undefined ? Number.POSITIVE_INFINITY : this.#attempt.beganMs + this.#limitMs;
   }
 
-  /** A follower's reply may wait for the flush in progress, and then for one more. */
+  /**
+   * The time limit of the current step. It includes two commits, because a follower's reply may wait for the flush in
+   * progress and then for one more.
+   */
   get #limitMs(): number {
     const measuredMs = Math.min(2 * this.#deps.commitTimeMs(), this.#context.syncLimitMs);
     return (
@@ -176,13 +189,18 @@ export class OutgoingTransfer {
     return `${blocker}, and the followers that are in sync cannot elect a leader by themselves`;
   }
 
-  /** A successor would otherwise grant sessions until it notices. With an oracle, the successor may lead alone. */
+  /**
+   * Whether this server is stopping, and `followers` are no quorum without it. It must not hand over then, because the
+   * successor would grant sessions until it notices that its quorum has gone. Two voters with an oracle are the
+   * exception, because the oracle may let the successor lead alone.
+   */
   #leavesNoQuorum(followers: readonly ServedLearner[] = this.#followers): boolean {
     const { isStopping, oracle, view } = this.#context;
     if (!isStopping || (oracle !== undefined && votersOf(view).size === 2)) return false;
     return !this.#isQuorum(followers.filter((each) => this.#attempt?.replies.get(each) !== false));
   }
 
+  /** Returns why a successor cannot be named, or undefined if it can. Apache's members understand no HANDOVER. */
   #blocker(requested: number | undefined): string | undefined {
     if (!this.#candidates(requested).some(({ isOurs }) => isOurs))
       return `${requested === undefined ? "every possible successor" : `server ${requested}`} runs Apache ZooKeeper`;
@@ -190,6 +208,7 @@ export class OutgoingTransfer {
     return this.#isQuorum(ours, this.#context.sid) ? undefined : "the Menagerie voters are not a quorum";
   }
 
+  /** Continues the offer. Returns why the attempt has failed, or undefined if it goes on. */
   #prepare(attempt: Attempt): string | undefined {
     return attempt.blocker === undefined ? this.#chooseSuccessor(attempt) : this.#awaitElectors(attempt);
   }
@@ -226,7 +245,9 @@ export class OutgoingTransfer {
     const who = requested === undefined ? "every possible successor" : `server ${requested}`;
     if (candidates.length === 0) return `${who} is stopping or has disconnected`;
     const replied = [...replies.keys()].filter((each) => this.#isConnected(each));
-    // A member that `preferredLeaders` does not list would hand over again, and an impaired one is the last resort.
+    // The candidates are ranked. The best are healthy and listed in `preferredLeaders`, because an unlisted one would
+    // hand over again. An impaired one is the last resort. A lower rank is used only if the higher one is empty, or
+    // none of its members has replied by the deadline.
     const healthy = candidates.filter((each) => !attempt.impaired.has(each));
     const listed = healthy.filter((each) => mayKeepLeading(this.#context, each.sid));
     const wanted = [listed, healthy, candidates].find((rank) =>
@@ -246,7 +267,8 @@ export class OutgoingTransfer {
 
   #drain(attempt: Attempt): void {
     const { successor, requested, listener, blocker } = attempt;
-    // A requested server that lacks the last txn would lose the election.
+    // The drain also waits for the ACKs of the server that is to lead next. Before an election that is the requested
+    // server, which would lose without the last txn.
     const next = successor ?? this.#followers.find(({ sid }) => sid === requested);
     if (successor !== undefined && !(this.#isConnected(successor) && this.#mayLead(successor.sid))) {
       this.#abort(attempt, `server ${successor.sid} has disconnected or lost its vote`);

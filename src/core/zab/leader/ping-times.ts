@@ -13,8 +13,8 @@ interface Timing {
 
 /**
  * Times a leader's regular PINGs for the metrics, and tells from the replies which proposals a learner has received.
- * Every learner, Apache's too, replies without waiting for its disk, and repeats the zxid, which tells the reply from
- * its other PINGs.
+ * Every learner, Apache's too, replies to a PING without waiting for its disk, and copies the zxid into its reply. A
+ * timed PING has a token as its zxid, which distinguishes its reply from the other PINGs that the learner sends.
  */
 export class PingTimes {
   readonly #context: PeerContext;

@@ -77,6 +77,7 @@ export class Proposals implements Broadcast {
   #proposed: Zxid;
   #committed: Zxid;
   #commitTimeMs = 0;
+  /** Set once a committed reconfig has named another leader. This one commits nothing after that. */
   #isEnded = false;
   #activation: Activation | undefined;
 
@@ -125,7 +126,7 @@ export class Proposals implements Broadcast {
     return [...this.#outstanding].slice(0, this.#outstanding.length - this.#unsent);
   }
 
-  /** Their txns. */
+  /** The log entries of the proposals in {@link logged}. */
   entries(): LogEntry[] {
     return this.logged().map(({ entry }) => entry);
   }
@@ -151,7 +152,9 @@ export class Proposals implements Broadcast {
     this.#outstandingBytes += packet.length;
     this.#unsent++;
     this.#pacer.proposed(session, zxid, context.nowMs);
-    // A reconfig must reach the log before its configuration is stored, which this turn does (fault scenario F46).
+    // A reconfig never waits for its batch. This turn stores its configuration as proposed, and the txn must reach the
+    // log first, or a restarted server could complete a reconfig whose txn it lacks (fault scenario F46). Nor does a
+    // proposal wait if this turn writes to the log anyway, because it can share that flush.
     if (reconfig !== undefined || context.outbox.hasAppends || context.ensemble.hasApacheTiming) this.send();
     else this.sendIfDue();
     return entry;
@@ -240,6 +243,11 @@ export class Proposals implements Broadcast {
     this.sendIfDue();
   }
 
+  /**
+   * Whether a proposal is on the disks of every quorum that it needs. The leader counts like any other voter, only once
+   * its own log is durable. Only connected learners count: a follower whose link has closed may since have truncated
+   * the txn, so its old ACK could commit a write that no quorum has.
+   */
   #hasQuorums({ entry: { zxid }, systems }: Outstanding): boolean {
     // A new Set is cheaper than clearing a kept one, for which V8 allocates a table in the old generation.
     const acked = new Set<number>();
@@ -273,6 +281,7 @@ export class Proposals implements Broadcast {
       for (const { learner, packet } of waiting) this.#context.peerOutbox.send(learner.link, packet);
     }
     if (reconfig === undefined || leader === undefined) return;
+    // The reconfig is committed, so the proposals after it need only a quorum of the new configuration.
     this.#systems = [quorumSystemOf(reconfig)];
     this.#systemsOf = this.#context.view;
     for (let at = 0; at < this.#outstanding.length; at++) this.#outstanding.at(at)!.systems = this.#systems;

@@ -8,7 +8,10 @@ import type { ServedLearner } from "../serving-learners/served-learner.ts";
 import type { ServedLearners } from "../serving-learners/served-learners.ts";
 import type { Leadership } from "./leadership.ts";
 
-/** After a gap of this fraction of the detection time, a follower may have left since it sent the packet. */
+/**
+ * If a follower has not been known to follow for this fraction of the detection time, it may have left this leader
+ * since it sent the packet that has just arrived.
+ */
 const GAP_MAX = 3 / 4;
 
 interface Waiter {
@@ -17,14 +20,22 @@ interface Waiter {
 }
 
 /**
- * Determines whether a quorum still followed this leader at a given time. If so, any other leader starts later, and
- * gives every session its full timeout from then on.
+ * Determines whether a quorum still followed this leader at a given time. The leader needs to know that before it
+ * confirms a session, for its own clients or for a learner's.
+ *
+ * A leader that has been replaced may not have noticed. If it kept confirming sessions, their clients would stay
+ * connected while the new leader expires those sessions and gives their locks to others. But if a quorum still followed
+ * at some time, any other leader starts later, and gives every session its full timeout from then on.
+ * docs/internals/session-leases.md has the whole argument.
  */
 export class QuorumContact implements QuorumAccess {
   readonly #context: PeerContext;
   readonly #leadership: Leadership;
   readonly #learners: ServedLearners;
-  /** By the learner that has asked, which expects the replies in order. */
+  /**
+   * The callbacks that wait for contact. There is one queue for each learner, which expects its replies in order, and
+   * one under `undefined` for this server's own clients.
+   */
   readonly #waiters = new Map<ServedLearner | undefined, Fifo<Waiter>>();
   #pingedMs = Number.NEGATIVE_INFINITY;
 
@@ -35,8 +46,12 @@ export class QuorumContact implements QuorumAccess {
   }
 
   /**
-   * Notes a packet as proof that its sender follows. After a pause of this server or a delay in the network, packets are
-   * older than they seem. Only replies to PINGs then count, with the time of the PING, until one comes quickly.
+   * Notes a packet as proof that its sender still follows this leader.
+   *
+   * After a pause of this server or a delay in the network, a packet is older than it seems, and its sender may have
+   * elected another leader since. So after a gap the leader sends a PING as a challenge, and ignores other packets
+   * until the reply arrives. The reply proves only that the learner followed when that PING was sent. If that is too
+   * long ago as well, the leader sends another challenge.
    */
   heard(learner: ServedLearner, { type, zxid }: QuorumPacket): void {
     const { nowMs, peerOutbox } = this.#context;
@@ -59,7 +74,12 @@ export class QuorumContact implements QuorumAccess {
     return mayLeaveEarly && nowMs - followedAtMs > ensemble.detectionTimeMs * GAP_MAX;
   }
 
-  /** @param asking the learner that asks. It counts in any case, because it has asked after the time that matters. */
+  /**
+   * Whether a quorum is known to have followed this leader at `sinceMs` or later.
+   *
+   * @param asking the learner that wants its sessions confirmed. It always counts, because it still followed when it
+   * asked, which was after the client requests in question had reached it.
+   */
   hasContactSince(sinceMs: number, asking?: ServedLearner): boolean {
     const { hasLeases, sid, view, oracle } = this.#context;
     const onContact = new Set([sid]);
@@ -71,6 +91,7 @@ export class QuorumContact implements QuorumAccess {
     return containsAllQuorums(view, onContact) || oracle?.willComplete(onContact) === true;
   }
 
+  /** Calls `onContact` once {@link hasContactSince} holds. If necessary, it pings the learners ahead of time. */
   whenContactSince(sinceMs: number, onContact: () => void, asking?: ServedLearner): void {
     const hasContact = this.hasContactSince(sinceMs, asking);
     if (hasContact && !this.#waiters.has(asking)) {

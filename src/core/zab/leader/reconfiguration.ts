@@ -14,6 +14,7 @@ import type { Outstanding } from "./proposals.ts";
 export class Reconfiguration implements ReconfigHandler {
   readonly #context: PeerContext;
   readonly #learners: ServedLearners;
+  /** The configuration that {@link decide} has accepted, until {@link propose} makes it the proposed one. */
   #decided: Membership | undefined;
   #isLeaving = false;
 
@@ -57,8 +58,8 @@ export class Reconfiguration implements ReconfigHandler {
   }
 
   /**
-   * Chooses the leader for the time after a reconfig. If this server cannot stay, it is a voter that has acknowledged
-   * the reconfig, and so every proposal.
+   * Chooses the leader for the time after a reconfig. If this server cannot stay, it chooses a new voter that has
+   * acknowledged the reconfig. Nothing was proposed after the reconfig, so that voter has every txn.
    */
   designate({ reconfig, entry }: Outstanding): number {
     const { sid } = this.#context;

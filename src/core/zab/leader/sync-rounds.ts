@@ -27,9 +27,13 @@ interface Round {
 }
 
 /**
- * Replies to a sync only after a quorum has confirmed this leader since the sync arrived (decision 46). Every follower,
- * Apache's too, copies the zxid of a PING into its reply, so a reply with a round's token was sent after that round
- * began. One round is open at a time, and all syncs that arrive meanwhile share the next.
+ * Replies to a sync only after a quorum has confirmed this leader since the sync arrived (decision 46). A leader that
+ * has been replaced may not have noticed. If it replied on its own, the client's next read could miss writes that the
+ * new leader has already acknowledged.
+ *
+ * The confirmation is a round of PINGs whose zxid is a token. Every follower, Apache's too, copies the zxid of a PING
+ * into its reply, so a reply with a round's token was sent after that round began. One round is open at a time, and all
+ * syncs that arrive meanwhile share the next.
  */
 export class SyncRounds {
   readonly #context: PeerContext;
@@ -105,7 +109,10 @@ export class SyncRounds {
     return { token, oracleQueries: oracle?.queries ?? 0, pinged: new Set(), confirmed: new Set([sid]) };
   }
 
-  /** Also pings the followers that the round has not reached yet, such as those that have joined since it began. */
+  /**
+   * Whether a quorum has confirmed the round. If not, it pings the followers that the round has not reached yet,
+   * including those that have joined since it began.
+   */
   #isConfirmed({ token, oracleQueries, pinged, confirmed }: Round): boolean {
     const { oracle, peerOutbox, view } = this.#context;
     if (containsAllQuorums(view, confirmed) || oracle?.confirmsAfter(oracleQueries, confirmed)) return true;

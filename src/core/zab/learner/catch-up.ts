@@ -37,6 +37,7 @@ export class CatchUp {
   /** Set if there is no usable data or the log could not be truncated. The learner then requests the entire state. */
   #requestsSnapshot: boolean;
   #mode: SyncMode | undefined;
+  /** What is known about the local txns that this sync removes. The host sets them aside with that evidence. */
   #dropped: DroppedTxns | undefined;
   #newLeader: NewLeader = UNDECIDED;
   /** The proposal whose commit a damaged server awaits before it installs the leader's state. */
@@ -134,6 +135,11 @@ export class CatchUp {
     return !this.#link.isLeaderOurs && !this.#link.isObserver;
   }
 
+  /**
+   * Whether going back to `zxid` would remove a txn of the leader's own epoch, for which the leader may still count
+   * this server's ACK. An Apache leader sends a follower that reconnects TRUNC to its last commit. It could then commit
+   * the next txn with the old ACK, although no quorum has that txn on disk any more.
+   */
   #hasCountedAckAbove(zxid: Zxid): boolean {
     const { lastZxid, acceptedEpoch } = this.#context;
     return this.#leaderKeepsAcks && lastZxid > zxid && epochOf(lastZxid) === acceptedEpoch;
@@ -243,7 +249,12 @@ export class CatchUp {
     else this.#haveHistory();
   }
 
-  /** A damaged server cannot tell which of the uncommitted proposals it has acknowledged before. */
+  /**
+   * Whether the leader may count an ACK for a txn that this server has lost. A damaged server cannot tell which of the
+   * uncommitted proposals it has acknowledged before. If it installed a snapshot without them and crashed, it would
+   * vote without a txn that the leader can commit with its old ACK. So it waits until they are committed, and includes
+   * them in the snapshot.
+   */
   get #mayHaveLostCountedAck(): boolean {
     const proposals = this.#proposals;
     return this.#context.isDamaged && this.#leaderKeepsAcks && !proposals.isCommitted(proposals.last);
@@ -308,8 +319,13 @@ export class CatchUp {
   }
 
   /**
-   * Finishes the sync. The order matters: log the committed txns, store the epoch, acknowledge NEWLEADER, and only then
-   * log the uncommitted proposals.
+   * Finishes the sync, in an order that protects committed txns (invariant S13).
+   *
+   * The committed txns are logged before the epoch is stored. In the opposite order, a crash in between would leave a
+   * server that votes with the new epoch but lacks those txns, and it could win against the servers that have them.
+   * NEWLEADER is acknowledged after both, because the leader counts that ACK as proof that its history is on this disk.
+   * The uncommitted proposals come last, because they may belong to the new epoch, and their ACKs must follow that of
+   * NEWLEADER.
    */
   #haveHistory(): void {
     this.#link.phase = "following";

@@ -32,7 +32,7 @@ export class ClientRelay implements LeaderAccess {
   /** The origin of each pending request, oldest first: an observer, or null for a local client. */
   readonly #syncRequesters = new Fifo<ServedLearner | null>();
   readonly #revalidationRequesters = new Fifo<ServedLearner | null>();
-  /** The replies to probes may overtake those of revalidations. */
+  /** Probes have a queue of their own, because their replies may overtake the replies to revalidations. */
   readonly probes: LeaderProbes;
   #pingedZxid: Zxid = ZXID_ZERO;
   #master: ObserverMaster | undefined;
@@ -69,11 +69,14 @@ export class ClientRelay implements LeaderAccess {
   /** Sends a local client's write or sync to the leader. */
   forward(request: Request): void {
     const { ids, operation, sessionId } = request;
-    // The leader would accept the write if an abandoned handshake has made this link the session's owner again.
+    // A connection is superseded by another handshake for its session, or by a later write through another server. Its
+    // delayed writes must fail, or they could take effect after the client's later writes. The leader would not reject
+    // them if a handshake that the client has abandoned has made this server the session's owner again.
     const frame =
       request.session?.connectionOrder === "superseded"
         ? failingFrame(request.frame)
         : (this.#master?.fence.check(sessionId, this.#context.sid, request.frame) ?? request.frame);
+    // Only a txn that is proposed after this point can answer the request. An earlier one may have the same cxid.
     request.requestedAfter = this.#proposals.last;
     if (operation.type === OpCode.sync) this.#syncRequesters.push(null);
     const authinfo = operation.type === OpCode.createSession ? null : ids;
@@ -106,12 +109,15 @@ export class ClientRelay implements LeaderAccess {
     return this.probes.unconfirmedMs;
   }
 
+  /** Reports the active sessions to the leader, and calls `confirmed` once it has confirmed that report. */
   confirmSessions(confirmed: () => void): void {
     this.ping(this.#pingedZxid);
     this.probes.send(confirmed);
   }
 
-  /** Replies to a LEASE, after a report of the active sessions. */
+  /**
+   * Replies to a LEASE. The active sessions are reported first, because the reply consents to the expiry of the rest.
+   */
   lease(query: LeaseMessage): void {
     const { nowMs, promises } = this.#context;
     promises.follow(query);
@@ -143,7 +149,8 @@ export class ClientRelay implements LeaderAccess {
     const body = new JuteWriter(64);
     const { promises, server } = this.#context;
     if (server !== null && this.#link.isLeaderOurs) writeMemoryReport(body, server.memory);
-    // Under a leader that asks for no consent, only reporting every session keeps a promise.
+    // A leader that asks for no consent, such as Apache's, knows nothing of promises. This member can then keep its
+    // promises only by reporting every session as active, so that none expires.
     const reportsAll = !this.#link.asksConsent && promises.hasPromised;
     const reported = reportsAll ? server?.sessions.sessions() : server?.sessions.takeTouched();
     for (const { id, timeoutMs, isClosing, isLocal } of reported ?? []) {

@@ -66,7 +66,12 @@ export class EpochAcceptance {
     this.#accept(epoch, verdict.needsSnapshot ? ZXID_ZERO : lastZxid, this.#canVerify(offer));
   }
 
-  /** A damaged server counts for a new leader only if it can tell that it was not ahead of that leader. */
+  /**
+   * Whether this server's ACKEPOCH may count towards the leader's quorum. A damaged server cannot report its history,
+   * so the leader cannot check that it is not ahead. It counts only if it knows the last txn that it can have
+   * acknowledged, and the leader began its epoch with at least that txn. Otherwise it could help to establish a leader
+   * that lacks a committed txn.
+   */
   #canVerify(offer: LineageOffer | undefined): boolean {
     const { isDamaged, extent } = this.#context;
     if (!isDamaged) return true;
@@ -92,7 +97,11 @@ export class EpochAcceptance {
   }
 
   /**
-   * Sends ACKEPOCH. An epoch may be accepted only once, so a repeated reply carries -1 and does not count as a vote.
+   * Stores the epoch as accepted, and sends ACKEPOCH once it is on disk.
+   *
+   * Two servers can try to lead the same epoch. If this learner's acceptance counted for both, each could get a quorum,
+   * and they would give the same zxid to different txns. So only the first acceptance of an epoch counts (invariant
+   * S12). A repeated one carries -1 in place of the current epoch, and so does one for which `counts` is false.
    */
   #accept(epoch: number, lastZxid: Zxid, counts: boolean): void {
     const context = this.#context;

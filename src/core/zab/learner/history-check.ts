@@ -14,7 +14,10 @@ import type { PeerContext } from "../peer-context.ts";
 import type { RoleEnd } from "../role.ts";
 import type { LeaderLink } from "./leader-link.ts";
 
-/** Judges what LEADERINFO reveals of the leader's history (decision 44). */
+/**
+ * Decides from LEADERINFO whether this member may follow leader `sid`, before it accepts the epoch (decision 44).
+ * Apache sends no `offer`, so its history is guessed from the epoch, and {@link checkSync} judges it again.
+ */
 export function checkLeader(
   own: PeerContext,
   sid: number,
@@ -24,19 +27,24 @@ export function checkLeader(
   const guess = guessedHistory(sid, epoch, offer?.lastProposed);
   if (offer === undefined) return judge(own.history, guess);
   const root = offer.tree?.root ?? own.lineage?.announced.get(sid)?.root ?? matchingRoot(own, offer);
-  // An observer cannot bring a standalone server's data into an empty ensemble, so it joins as if that had data.
+  // A voter with a standalone server's data rejects an empty ensemble, so that its data can win the next election. An
+  // observer cannot win one. So the leader's last change is treated as unknown, as if the ensemble had data, and the
+  // observer joins.
   const cannotWin = own.learnerType === "observer" && isStandalone(own.history);
   const lastChange = cannotWin ? undefined : offer.tree?.lastChange;
   const ownRoot = root && !own.isDamaged ? rootSampleOf(own.database) : undefined;
   const verdict = judge({ ...own.history, root: ownRoot }, { ...guess, lineage: offer, root, lastChange });
   if (verdict.kind !== "join" || offer.epochs.every(({ base }) => base <= verdict.dropped.after))
     return verdict;
+  // This member lacks the last proposal of some epoch, and an operator's restore is always such a proposal.
   return { ...verdict, dropped: { ...verdict.dropped, mayBeRestore: true } };
 }
 
 /**
- * An observer can reach an observer master before the leader's vote arrives. The sample of another member with the offered
- * lineage then identifies its data. One without a common znode proves nothing, because that member may lag.
+ * Finds a substitute for the sample of the leader's tree. An observer master offers no sample, and an observer can
+ * reach it before the leader's vote has brought one. The sample in the vote of another member with the offered lineage
+ * then identifies the same data. It is used only if it shares a znode with this member's tree. A sample without a
+ * common znode proves nothing, because that member may lag.
  */
 function matchingRoot(own: PeerContext, offer: LineageOffer): RootSample | undefined {
   if (own.isDamaged || own.lineage === undefined || own.history.provenance === "non-member") return undefined;
@@ -48,6 +56,8 @@ function matchingRoot(own: PeerContext, offer: LineageOffer): RootSample | undef
 /**
  * Judges again when the sync begins. A leader without a lineage reveals its history only through the `zxid` of DIFF,
  * TRUNC or SNAP. Going back within the leader's own epoch is harmless, because it sends those txns again.
+ *
+ * @param keepsLog whether the sync only appends to this member's log
  */
 export function checkSync(
   context: PeerContext,
@@ -59,7 +69,8 @@ export function checkSync(
   const lineage = unknownLineage(epoch, zxid < makeZxid(epoch, 0) ? zxid : ZXID_NONE);
   const leader = { ...guessedHistory(link.leaderSid, epoch), lineage };
   const verdict = link.verdict ?? judge(own, leader);
-  // No ensemble is known to have a copy of such data.
+  // No ensemble is known to have a copy of a standalone server's data. If the sync replaces such data, and the leader
+  // may lack it, it is set aside as doubtful, so that an operator is told.
   const isAtRisk = verdict.kind === "join" && verdict.dropped.evidence === "unknown" && isStandalone(own);
   if (!isAtRisk || keepsLog || isEmpty(own)) return verdict;
   return { ...verdict, dropped: { ...verdict.dropped, evidence: "doubtful" } };

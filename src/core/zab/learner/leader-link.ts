@@ -46,7 +46,7 @@ export class LeaderLink {
   hasStatusMessages = false;
   /** Whether the leader expires no session without the consent of a quorum. */
   asksConsent = false;
-  /** The last sign that the leader works, for the detection of a silent one. */
+  /** When this learner last had a sign that the leader works. `LeaderMonitor` measures the leader's silence from it. */
   heardAtMs = 0;
   #id: LinkId = 0;
   #openedAtMs = 0;

@@ -8,7 +8,11 @@ import type { LeaderLink } from "./leader-link.ts";
 export const FLUSH_MAX_MS = 300;
 const NEVER = Number.POSITIVE_INFINITY;
 
-/** Replies to a leader's offer. A preferred member can get the leadership unasked, so it times a flush first. */
+/**
+ * Replies to a leader's offer of a transfer (SUCCESSION). A member that `preferredLeaders` lists can be made the leader
+ * without an operator's request, so it first times a flush, and reports a disk that is too slow. Any member reports if
+ * no quorum could connect to it when it recently tried to lead.
+ */
 export class SuccessionOffers {
   readonly #context: PeerContext;
   readonly #link: LeaderLink;

@@ -31,7 +31,7 @@ import { SessionFence } from "./session-fence.ts";
 export interface Upstream {
   /** Sends a packet on the link to the leader. */
   send(bytes: ReturnType<typeof encodeClientRequest>): void;
-  /** Records that a sync or a revalidation of `asker` went to the leader, which replies in the same order. */
+  /** Records that a sync or a revalidation of `requester` went to the leader, which replies in the same order. */
   syncRequested(requester: ServedLearner): void;
   revalidationRequested(requester: ServedLearner): void;
   /** Reports the active sessions, the observers' included, and calls `confirmed` when the leader has them. */
@@ -131,7 +131,8 @@ export class ObserverMaster {
     learner.holdsClients = holdsClients;
     learner.phase = "informed";
     const lineage = learner.isOurs ? this.#context.lineage?.lineage : undefined;
-    // A follower may be behind its observer, so it sets no upper bound for the epoch's txns.
+    // The observer may have txns of this epoch that this follower has not received yet. The offer therefore claims the
+    // whole epoch, or the observer would conclude that the ensemble lacks those txns.
     const offer = lineage && { ...lineage, lastProposed: makeZxid(this.#epoch + 1, 0), tree: undefined };
     this.#context.peerOutbox.sendDurable(learner.link, encodeLeaderInfo(this.#epoch, offer));
   }
@@ -220,7 +221,8 @@ export class ObserverMaster {
   #revalidate(learner: ServedLearner, zxid: Zxid, data: Uint8Array): void {
     if (isProbe(data)) {
       const token = tokenOfProbe(data);
-      // The observer's sessions have only reached this follower. Forwarding the probe would overtake them.
+      // The observer's report of its sessions has only reached this follower. If the probe were forwarded, the leader
+      // would confirm sessions of which it has not heard. So this follower reports them, and sends its own probe.
       this.#upstream.confirmSessions(() => {
         if (this.#learners.get(learner.link) !== learner) return;
         learner.confirmedProbe = token;

@@ -8,18 +8,26 @@ import { isMoveCxid } from "../../move/cxids.ts";
 import type { TrackedSession } from "../../session/session-tracker.ts";
 import type { PeerContext } from "../peer-context.ts";
 
-/** A leader accepts these from any server. */
+/** A leader accepts these requests from any server, not only from the session's owner, so they are never fenced. */
 const UNOWNED_TYPES: readonly number[] = [OpCode.sync, OpCode.createSession, OpCode.closeSession];
 
 /**
- * Keeps a session's writes in order when its client reconnects among an observer master and its observers. The leader
- * sees one owner for all of them, so it would apply a delayed write of the old connection after later ones.
+ * Keeps a session's writes in order when its client reconnects among an observer master and its observers.
  *
- * An observer's handshake alone fences nobody, because it may itself be a delayed one that the client has abandoned.
+ * A leader rejects the writes that arrive from a session's previous server. But an observer master and its observers
+ * share one link, so the leader sees one owner for all of them. It would apply a delayed write of the old connection
+ * after the client's later writes. The observer master therefore numbers the handshakes of a session, and *fences* a
+ * server whose handshake is older than the one in use: it replaces that server's writes by a request that fails.
+ *
+ * An observer's handshake alone fences nobody, because it may itself be a delayed one that the client has abandoned. It
+ * is in use once a request has followed it. A handshake at the observer master itself is in use at once, for as long as
+ * its connection is open.
  */
 export class SessionFence {
   readonly #context: PeerContext;
-  /** The number of each server's last handshake, and the highest of them that a request has followed. */
+  /**
+   * For each session: the number of each server's last handshake, and the highest number that a request has followed.
+   */
   readonly #resumed = new WeakMap<TrackedSession, { readonly bySid: Map<number, number>; used: number }>();
   #handshakes = 0;
 
@@ -45,13 +53,16 @@ export class SessionFence {
     const handshake = resumed.bySid.get(sid) ?? 0;
     const connected = server!.connections.has(session!.connection) ? (resumed.bySid.get(ownSid) ?? 0) : 0;
     if (handshake < Math.max(resumed.used, connected)) return failingFrame(frame);
-    // A server records a move by itself, even if the client has gone.
+    // A server sends the record of a move by itself, even if the client has gone, so that request shows no use.
     if (!isMoveCxid(new JuteReader(frame).readInt())) resumed.used = handshake;
     return frame;
   }
 }
 
-/** The sender waits for a txn with this cxid. Every leader rejects the deletion of the root. */
+/**
+ * Replaces a write by one that is certain to fail. The write cannot simply be dropped, because the server that sent it
+ * waits for a txn with its cxid. The replacement deletes the root, which every leader rejects with an error txn.
+ */
 export function failingFrame(frame: Uint8Array): Uint8Array {
   const reader = new JuteReader(frame);
   const cxid = reader.readInt();

@@ -25,6 +25,7 @@ export interface SyncFacts {
   readonly snapshotSizeFactor: number;
 }
 
+/** What the log on disk holds around the learner's last zxid. `LogInspected` in `peer-io.ts` describes the fields. */
 export interface LogInspection {
   readonly atOrBelow: Zxid | undefined;
   readonly above: Zxid | undefined;
@@ -104,6 +105,7 @@ function planFromDisk(facts: SyncFacts, inspection: LogInspection): SyncPlan | u
   return { mode: "DIFF", zxid: last, after: peer, diskThrough: through };
 }
 
+/** Whether the learner may be sent TRUNC to `to`. A zxid with counter 0 is no txn, so no log has a record to cut at. */
 function canCut({ peer, cutsExactly, epoch }: SyncFacts, to: Zxid): boolean {
   if (counterOf(to) === 0) return false;
   // Truncating within the current epoch is safe for any learner, because the same txns will be sent again.
