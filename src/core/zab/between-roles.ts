@@ -5,9 +5,12 @@ import type { JobDone } from "./peer-io.ts";
 const NEVER = Number.POSITIVE_INFINITY;
 
 /**
- * Manages the interval between two roles, and before the first. A server must vote with everything it has logged,
- * committed or not (ZOOKEEPER-2845), so all appended txns are flushed and applied to the tree before it continues.
- * While clients are held, applying them waits until the next leader's history is known (`client-hold.ts`).
+ * Manages the interval between two roles, and before the first.
+ *
+ * A server must vote with everything it has logged, committed or not (ZOOKEEPER-2845). The old leader may have
+ * committed a txn on the strength of this server's ACK without the COMMIT ever arriving here, and a vote without that
+ * txn could elect a leader that lacks it. So all appended txns are flushed and applied to the tree before the server
+ * continues. While clients are held, applying them waits until the next leader's history is known (`client-hold.ts`).
  */
 export class BetweenRoles {
   readonly #context: PeerContext;

@@ -36,13 +36,18 @@ export interface Term {
   readonly isElected: boolean;
 }
 
-/** Connecting with TLS, agreeing on the epoch and synchronising take up to this many. */
+/** Connecting with TLS, agreeing on the epoch and synchronising take up to this many round trips. */
 const JOIN_ROUND_TRIPS = 9;
 const NEVER = Number.POSITIVE_INFINITY;
 
 /**
- * Carries a member's clients from one role to the next, so that they do not notice an election. Decision 45 has the
- * safety argument. `pipeline/hold/` keeps the clients; this class decides whether their state can still be trusted.
+ * Carries a member's clients from one role to the next, so that they do not notice an election. `pipeline/hold/` keeps
+ * the clients; this class decides whether their state can still be trusted.
+ *
+ * A held client must see nothing but a delay. Its output is withheld until the member serves again, because until then
+ * a leader may still truncate the txns from which that output was made. And every txn must be applied through the held
+ * clients, so that it fires their watches and answers their writes. If either cannot be ensured, {@link release} closes
+ * the connections. Decision 45 has the safety argument.
  */
 export class ClientHold {
   readonly #member: HoldingMember;
@@ -67,12 +72,12 @@ export class ClientHold {
     return this.#clients !== undefined || this.#retired !== undefined;
   }
 
-  /** The end of the log, if the tree is behind it because of the hold. */
+  /** The zxid of the last txn that is logged but kept out of the tree, or undefined if there is none. */
   get lastUndecided(): Zxid | undefined {
     return this.#undecided.at(-1)?.zxid;
   }
 
-  /** The last of those txns that changes a znode. */
+  /** The zxid of the last txn that is kept out of the tree and changes a znode. */
   get lastUndecidedChange(): Zxid | undefined {
     return this.#undecided.findLast(({ bytes }) => changesZnodes(decodeTxn(bytes, bytes.length)))?.zxid;
   }
@@ -90,7 +95,9 @@ export class ClientHold {
     return this.#renewedMs + this.#lengthMs;
   }
 
-  /** `holdTime` is for the election. A distant member also needs time to join its result. */
+  /**
+   * How long a hold lasts unless it is renewed: `holdTime` for the election, and the round trips to join its winner.
+   */
   get #lengthMs(): number {
     const { options, roundTrips } = this.#member;
     return options.ensemble.holdTimeMs + Math.ceil(JOIN_ROUND_TRIPS * roundTrips.typicalMs);
@@ -103,13 +110,19 @@ export class ClientHold {
     this.#startedMs = this.#renewedMs = this.#member.now.elapsedMs;
   }
 
-  /** Restarts the time limits, but not the leases, because no other member could serve the clients now. */
+  /**
+   * Restarts the time limits of the hold, but not the leases. It is called while a quorum is connected to a new leader
+   * that does not serve yet. No other member could serve the clients then, so closing them would gain nothing.
+   */
   renew(): void {
     this.#renewedMs = this.#member.now.elapsedMs;
     this.#clients?.renew(this.#startedMs + this.#lengthMs);
   }
 
-  /** Takes over from a retired server, and releases a replaced database. Call it after each input. */
+  /**
+   * Takes the clients over from the server whose role has ended. If the member has replaced its database, the clients
+   * move to the new one, so that the memory of the old one is freed. Call it after each input.
+   */
   settle(): void {
     const member = this.#member;
     const retired = this.#retired;
@@ -144,7 +157,10 @@ export class ClientHold {
     return true;
   }
 
-  /** The next leader's history has this member's log up to `zxid`: applies those txns, and drops the later ones. */
+  /**
+   * Called once the next leader's history is known to contain this member's log up to `zxid`. It applies the undecided
+   * txns up to there, and drops the later ones.
+   */
   keepUpTo(zxid: Zxid): void {
     if (!this.#isConsistent()) return;
     if (zxid < this.#zxid) {
@@ -233,7 +249,14 @@ export class ClientHold {
   }
 }
 
-/** Whether an election separates the two, so that no request sent to the earlier leader can be committed any more. */
+/**
+ * Whether an election separates `term` from `before`, so that no request sent to the earlier leader can be committed
+ * any more. Only then may the unanswered writes of held clients be submitted again. The same leader could still process
+ * the first copy of such a write, which would then be applied twice.
+ *
+ * A higher epoch alone is no proof, because a Menagerie leader can begin an epoch without an election. The id in the
+ * lineage changes only with an election. If a term has no id, the leader itself must have changed.
+ */
 export function isLaterTerm(term: Term, before: Term): boolean {
   if (term.epoch <= before.epoch) return false;
   if (term.isElected) return true;

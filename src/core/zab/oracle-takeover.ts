@@ -18,6 +18,7 @@ export class OracleTakeover {
   readonly #election: FastLeaderElection;
   #hasSearched = false;
   #isTakingOver = false;
+  /** Whether this server has lost a leader while catching up with it, and so knows that it may lack committed txns. */
   #wasSyncInterrupted = false;
   #isRejectionLogged = false;
 
@@ -27,7 +28,10 @@ export class OracleTakeover {
     this.#election = election;
   }
 
-  /** After a start the wait is longer: both machines may be booting, and the partner may have the newer data. */
+  /**
+   * Gives the partner a tick to appear before this server may elect itself. In the first search after a start it gets
+   * `syncLimit`, because both machines may be booting, and the partner may have the newer data.
+   */
   searchBegan(): void {
     const { tickMs, syncLimitMs } = this.#context;
     this.#oracle.awaitPartner(this.#hasSearched ? tickMs : syncLimitMs);
@@ -35,7 +39,9 @@ export class OracleTakeover {
     this.#isRejectionLogged = false;
   }
 
-  /** A leader that the partner has voted for gives the partner time to connect. */
+  /**
+   * Gives the partner time to connect after an ordinary election. A server that has elected itself has already waited.
+   */
   roleBegins(): void {
     if (!this.#isTakingOver) this.#oracle.awaitPartner();
     this.#isTakingOver = false;

@@ -14,7 +14,7 @@ export interface OracleMember {
   notice(level: "info" | "warn", message: string): void;
 }
 
-/** The time at which the host was asked to read the oracle's file. */
+/** A request to the host to read the oracle's file. */
 interface Query {
   /** Counts from 1. */
   readonly number: number;
@@ -132,7 +132,10 @@ export class Oracle {
     return this.#queries;
   }
 
-  /** Like {@link completes}, but the grant must have been read after the first `queries`. If needed, it is read again. */
+  /**
+   * Like {@link completes}, but the grant must come from a later query than the first `queries` ones. If only such a
+   * query is missing, it is requested.
+   */
   confirmsAfter(queries: number, sids: ReadonlySet<number>): boolean {
     if (!this.completes(sids)) return false;
     if (this.#granted!.number > queries) return true;
@@ -152,7 +155,10 @@ export class Oracle {
     return epoch % 2 === remainder ? epoch : epoch + 1;
   }
 
-  /** A configuration with other voters, which a reconfig proposes, needs its ordinary quorum. */
+  /**
+   * Whether `sids` are a quorum of every configuration, apart from the missing partner. The oracle substitutes only in
+   * the configuration of these two voters. One with other voters, which a reconfig proposes, needs its ordinary quorum.
+   */
   #lacksOnlyPartner(systems: readonly QuorumSystem[], sids: ReadonlySet<number>): boolean {
     const { partner } = this;
     const { sid } = this.#member;

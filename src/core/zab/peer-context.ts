@@ -66,13 +66,16 @@ export class PeerContext {
   database: Database;
   /** The database in memory does not match the disk, and must be recovered before it is used. */
   isDatabaseLost = false;
+  /** False while this server's data is damaged, or is empty and not trusted. It is no candidate then. */
   mayVote: boolean;
   /** The disk may have lost acknowledged txns, so this server must neither lead nor serve (decision 44). */
   isDamaged: boolean;
   /** How far the data reaches while it is damaged. */
   extent: DamagedExtent | undefined;
   readonly lineage: LineageTracker | undefined;
+  /** The highest epoch that a leader has proposed and this member has accepted. It follows no leader of a lower one. */
   acceptedEpoch: number;
+  /** The epoch of the last leader whose history this member has stored. Votes compare it before the zxid. */
   currentEpoch: number;
   view: QuorumView;
   /** The machine that serves clients, or null while this member does not serve. */
@@ -83,7 +86,7 @@ export class PeerContext {
   isStopping = false;
   /** The leader or observer master that was reported or left as silent, until this member next joins one. */
   silentSid: number | undefined;
-  /** When this member last gave up leading because no quorum had connected, unless it has led since. */
+  /** When this member last gave up leading because no quorum had connected to it. Serving as a leader resets it. */
   unreachedAtMs: number = Number.NEGATIVE_INFINITY;
   #appended: Zxid;
   #durable: Zxid;
@@ -116,6 +119,7 @@ export class PeerContext {
     this.turn.set(options.startedAt);
     this.oracle = options.ensemble.rules.hasOracle ? new Oracle(this) : undefined;
     this.promises.noteTiming(options.previousTiming);
+    // A member that has been part of the ensemble may have made promises before its restart.
     if (this.acceptedEpoch > 0) this.promises.assume(votersOf(this.view));
   }
 
@@ -154,12 +158,18 @@ export class PeerContext {
     return this.turn;
   }
 
-  /** The last txn in the tree, or that waits for it in the hold; with a drained log, the last one on disk. */
+  /**
+   * The last txn in the tree or, while clients are held, the last one that the hold keeps out of the tree. Between two
+   * roles, once the log is flushed, this is the last txn on disk.
+   */
   get lastZxid(): Zxid {
     return this.hold.lastUndecided ?? this.database.lastProcessedZxid;
   }
 
-  /** The epoch with which this member votes and replies to LEADERINFO. */
+  /**
+   * The epoch with which this member votes and replies to LEADERINFO. It is lower than `currentEpoch` while the member
+   * *yields*: it has found a voter with more data, which its own higher epoch would otherwise beat.
+   */
   get votingEpoch(): number {
     return this.lineage?.yieldedEpoch ?? this.currentEpoch;
   }
@@ -189,7 +199,7 @@ export class PeerContext {
     };
   }
 
-  /** Everything up to here is on disk. */
+  /** The zxid up to which the log is on disk. */
   get durable(): Zxid {
     return this.#durable;
   }
@@ -209,6 +219,7 @@ export class PeerContext {
     return containsAllQuorums(this.view, sids) || this.oracle?.completes(sids) === true;
   }
 
+  /** Returns the id for a link that this member dials. These ids are negative, and those of accepted links positive. */
   nextLink(): number {
     return --this.#links;
   }
@@ -258,6 +269,9 @@ export class PeerContext {
     this.peerOutbox.storeLineage(this.lineage!.lineage);
   }
 
+  /**
+   * Counts a pending store. The host reports all epochs and configurations of one Ready together, so they count once.
+   */
   #willStore(): void {
     if (!this.peerOutbox.storesEpochs) this.#storesPending++;
   }
@@ -327,7 +341,8 @@ export class PeerContext {
       ...extra,
     });
     this.server = machine;
-    // The new leader may run a version that asks for no consent.
+    // An extension from the previous role is given up, because the new leader may run a version that expires sessions
+    // without asking for consent.
     this.promises.revoke();
     if (role !== "read-only") this.#countUnserved(role === "leader");
     return machine;
@@ -404,10 +419,11 @@ export class PeerContext {
   setCommitted(membership: Membership): boolean {
     const { committed, lastSeen } = this.view;
     if (membership.version <= committed.version) return false;
+    // A member may have an extension from a quorum of the old voters, which a quorum of the new ones need not overlap.
     if (!sameMembers(committed, membership)) this.promises.assume(votersOf({ committed, lastSeen: null }));
     const isStillProposed = lastSeen !== null && lastSeen.version > membership.version;
     this.#setView({ committed: membership, lastSeen: isStillProposed ? lastSeen : null });
-    // A voter that restarts assumes no promise to a former one.
+    // A member that has lost its vote gives up its extension, because a voter that restarts assumes no promise to it.
     if (!votersOf(this.view).has(this.sid)) this.promises.revoke();
     return true;
   }

@@ -111,7 +111,7 @@ export class Peer {
     return this.#context.lineage?.status(this.sid);
   }
 
-  /** What this member holds, or undefined while its data is being replaced. */
+  /** This member's history, as its votes describe it to the others. Undefined while its data is being replaced. */
   get history(): History | undefined {
     if (this.#context.isDatabaseLost) return undefined;
     const { isDamaged, history, votingZxid, database } = this.#context;
@@ -285,6 +285,8 @@ export class Peer {
     const { ensemble, hold, outbox, server } = this.#context;
     const opened = this.#unserved.take(input.connection);
     if (opened !== undefined) {
+      // The connection was opened while this member did not serve. It is taken only by a member that holds clients
+      // through elections: into the hold, or by the server that has started since.
       const isAccepted = server === null ? hold.isActive : ensemble.holdTimeMs > 0 && this.#takesClients;
       if (!isAccepted) {
         outbox.reject(input.connection);

@@ -1,4 +1,5 @@
-// The facts that follow from two histories. `verdict.ts` draws the conclusions.
+// The facts that follow from two histories. `verdict.ts` draws the conclusions, and docs/internals/repair.md explains
+// which evidence is a proof and which only a suspicion.
 import { counterOf, epochOf, makeZxid, ZXID_NONE, ZXID_ZERO, type Zxid } from "../../../protocol/zxid.ts";
 import {
   type EpochStart,
@@ -33,7 +34,8 @@ export function suggestOtherOrigins(a: History, b: History): boolean {
   if (originOf(a.lineage) && originOf(b.lineage)) return true;
   if (shareZnode(a, b)) return false;
   if (predates(a.lineage, b.lineage) || predates(b.lineage, a.lineage)) return true;
-  // A long absence or an Apache leader also leaves no common epoch, but then both were written by members.
+  // A long absence or an Apache leader also leaves two histories without a common epoch. But members have then written
+  // both, so a missing common epoch is suspicious only if a non-member has written one of them.
   const haveIds = hasIds(a.lineage) && hasIds(b.lineage);
   return haveIds && (a.provenance === "non-member" || b.provenance === "non-member");
 }
@@ -59,7 +61,10 @@ export function areSuspect(a: History, b: History): boolean {
   return haveEnsembleData(a, b) && (suggestOtherOrigins(a, b) || haveDisjointTrees(a, b));
 }
 
-/** Whether the trees differ although Menagerie has founded one history, which thus inherited no tree from Apache. */
+/**
+ * Whether the two trees have conflicting znodes and none in common, although one history began from nothing under
+ * Menagerie. Apache lets members with different trees serve together, but that cannot explain such a history.
+ */
 export function contradictOrigin(a: History, b: History): boolean {
   return haveEnsembleData(a, b) && [a, b].some(({ lineage }) => originOf(lineage)) && haveDisjointTrees(a, b);
 }
@@ -73,15 +78,16 @@ function haveDisjointTrees(a: History, b: History): boolean {
 }
 
 /**
- * Whether only `a` has data, and `b` has shown that it is an empty installation. With a common epoch, Zab decides
- * instead, because the first change of `a` may never have been committed.
+ * Whether the data of `a` must replace that of `b`, whatever their epochs: only `a` has ever changed a znode, and `b`
+ * has shown that it is an empty installation. With a common epoch, Zab decides instead, because the first change of `a`
+ * may never have been committed.
  */
 export function supersedes(a: History, b: History): boolean {
   if (a.root === undefined || b.lastChange === undefined || isEmpty(a) || !isEmpty(b)) return false;
   return !a.lineage.epochs.some((start) => hasEpoch(b.lineage, start));
 }
 
-/** Whether one txn has created one of the oldest znodes of both trees. */
+/** Whether the samples of the two trees have a znode in common, created by the same zxid at the same time. */
 export function shareZnode({ root: a }: History, { root: b }: History): boolean {
   return (a?.oldest ?? []).some(({ czxid, ctime }) =>
     b?.oldest.some((each) => each.czxid === czxid && each.ctime === ctime),
@@ -96,12 +102,16 @@ export function haveConflictingZnodes(a: History, b: History): boolean {
   return !areRelated(a.lineage, b.lineage) && (lacksZnodeOf(a, b) || lacksZnodeOf(b, a));
 }
 
-/** Whether `b` has the zxid that created one of the oldest znodes of `a`, but not that znode, and has not deleted it. */
+/**
+ * Whether `b` has reached the zxid that created one of the oldest znodes of `a`, and yet has another znode or none from
+ * that zxid. A missing znode counts only if `b` cannot have deleted it, and if it would be in the sample of `b`.
+ */
 function lacksZnodeOf(a: History, b: History): boolean {
   const ofA = a.root;
   const ofB = b.root;
   if (!ofA || !ofB || (a.standaloneAfter ?? b.standaloneAfter) !== undefined) return false;
-  // If `b` is a prefix of `a`, then `a` has all of its deletes.
+  // If `a` has reached the last zxid of `b`, it would have applied every delete of `b`. A znode that `a` still has was
+  // therefore not deleted by `b`.
   const mayHaveDeleted = ofB.hasDeleted && !hasZxid(a, ofB.zxid);
   const sampledBelow = ofB.oldest[SAMPLED_MAX - 1]?.czxid ?? OPEN_END;
   return ofA.oldest.some(({ czxid, ctime }) => {
@@ -135,8 +145,9 @@ export function reuses(other: Lineage, own: Lineage, epoch: number): boolean {
 }
 
 /**
- * If an epoch of `other` was elected after data without a lineage got a txn of that number, either the number was used
- * twice, or the leader's clock was set back. Returns the first epoch at which the histories may then have diverged.
+ * Checks data that had no lineage, such as Apache's, against the lineage `other`. If the newest txn of that data is
+ * older than the election of its epoch in `other`, then either the epoch number was used twice, or a clock was set
+ * back. Returns the first epoch at which the histories may then have diverged, or undefined if the times agree.
  */
 export function firstSuspectEpoch({ inherited: txn }: Lineage, other: Lineage): EpochStart | undefined {
   const start = txn && startOf(other, epochOf(txn.zxid));
@@ -150,7 +161,10 @@ export function covers({ epochs: [first] }: Lineage, zxid: Zxid): boolean {
   return epochOf(zxid) >= (first.base === ZXID_NONE ? first.epoch : epochOf(first.base));
 }
 
-/** The last txn of `own` at or below `zxid`. A zxid with counter 0 is no txn, but the start of an epoch. */
+/**
+ * The last txn at or below `zxid` in the history with this lineage. A zxid with counter 0 is no txn but the start of an
+ * epoch, and a zxid that an epoch has skipped is not in the history. Both lead back to that epoch's base.
+ */
 export function txnAtOrBelow({ epochs }: Lineage, zxid: Zxid): Zxid {
   const start = epochs.find(
     (each) => skips(each, zxid) || (each.base !== ZXID_NONE && zxid === makeZxid(each.epoch, 0)),
@@ -158,7 +172,10 @@ export function txnAtOrBelow({ epochs }: Lineage, zxid: Zxid): Zxid {
   return start === undefined || start.base >= zxid ? zxid : txnAtOrBelow({ epochs, joined: [] }, start.base);
 }
 
-/** The last txn of `own` that `other` is not known to lack. It lacks all later ones. */
+/**
+ * The last txn of `own` that `other` is not known to lack. `other` lacks all later ones. The search starts at the end
+ * of `own`, and goes back until it finds a txn that nothing rules out.
+ */
 export function lastShared(own: History, other: History): Zxid {
   let shared = txnAtOrBelow(own.lineage, Math.min(own.lastZxid, own.standaloneAfter ?? OPEN_END) as Zxid);
   for (;;) {
@@ -168,6 +185,11 @@ export function lastShared(own: History, other: History): Zxid {
   }
 }
 
+/**
+ * Returns `zxid` if `other` may have that txn, and otherwise an earlier zxid at which to continue the search. `other`
+ * lacks the txn if it has used the epoch's number for another election, if it ends before the txn, or if it began a
+ * later epoch without it.
+ */
 function limitFor(zxid: Zxid, own: Lineage, other: History): Zxid {
   if (zxid <= ZXID_ZERO || counterOf(zxid) === 0) return zxid;
   if (reuses(other.lineage, own, epochOf(zxid))) return startOf(own, epochOf(zxid))?.base ?? ZXID_ZERO;

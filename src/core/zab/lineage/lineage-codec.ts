@@ -1,4 +1,4 @@
-// How a lineage and a history are sent between servers and stored (zab.md, Lineage).
+// How a lineage and a history are sent between servers and stored. docs/internals/repair.md has the formats.
 import { JuteError, type JuteReader } from "../../../protocol/jute-reader.ts";
 import type { JuteWriter } from "../../../protocol/jute-writer.ts";
 import { type Codec, int, long, record, vector, zxid } from "../../../protocol/record.ts";

@@ -34,11 +34,16 @@ export class LineageTracker {
   committed: Zxid;
   committedChange: ChangeBounds | undefined;
   authorship: Authorship;
-  /** The history in each member's last vote, for a leader that offers no sample. A resent vote can be arbitrarily old. */
+  /**
+   * The history that each member sent with its last vote. It is used if a leader's LEADERINFO has no sample of its
+   * tree. A vote that was sent again can be arbitrarily old.
+   */
   readonly announced = new Map<number, History>();
   /** The last epoch in which each server was this member's leader or learner. It is not stored. */
   readonly seen = new Map<number, EpochName>();
-  /** Set from the rejection of a history until this member enters another epoch. */
+  /**
+   * Why this member stays out. It is set when the member rejects a history, and cleared when it enters another epoch.
+   */
   rejection: HistoryRejection | undefined;
   /** Set while the ensemble is halted. */
   halt: SafetyStatus | undefined;
@@ -46,6 +51,7 @@ export class LineageTracker {
   yieldedEpoch: number | undefined;
   /** The lineage that becomes this member's when it has the history of the newest epoch in it. */
   #next: Lineage | undefined;
+  /** The lineage that was last given to the host to store. */
   #stored: Lineage;
   readonly #lastChanges = new WeakMap<Database, ChangeBounds>();
 
@@ -55,7 +61,8 @@ export class LineageTracker {
     lastZxid: Zxid,
     database?: Database,
   ) {
-    // After a crash during a sync, the log can be ahead of the stored lineage.
+    // After a crash during a sync, the log can end with a txn that a stored epoch has skipped. Such an epoch does not
+    // describe this log, so it is dropped.
     const epochs = lineage.epochs.filter((start) => !skips(start, lastZxid));
     this.lineage =
       epochs.length > 0
@@ -69,7 +76,7 @@ export class LineageTracker {
     this.committedChange = committedChange ?? (database && this.lastChangeIn(database));
   }
 
-  /** Walks the tree at most once for each database. */
+  /** The bounds of the last txn that has changed a znode. If a snapshot hides that txn, the tree is walked once. */
   lastChangeIn(database: Database): ChangeBounds {
     const zxid = database.lastChangeZxid;
     if (zxid !== undefined) return { min: zxid, max: zxid };
@@ -91,14 +98,15 @@ export class LineageTracker {
 
   /** Why this member does not serve, if that is to protect data. */
   status(sid: number): SafetyStatus | undefined {
-    // An Apache leader's epoch has no id, and its sync may still be rejected.
+    // A member that is entering another epoch no longer stays out, unless that epoch has no id. Its leader then runs
+    // Apache, whose history may still be rejected when the sync begins.
     const isEnteringEpoch = Boolean(this.#next?.epochs.at(-1)?.id);
     if (this.halt !== undefined || this.rejection === undefined || isEnteringEpoch) return this.halt;
     const { reason, detail } = this.rejection;
     return { state: "staying-out", reason, server: sid, detail };
   }
 
-  /** Called while the member serves. `zxid` is applied and on its disk. */
+  /** Advances the commit record while the member serves. `zxid` is committed, applied and on this member's disk. */
   served(zxid: Zxid, database: Database): void {
     if (counterOf(zxid) !== 0 && zxid > ZXID_ZERO && zxid !== this.committed) {
       this.committed = zxid;

@@ -13,7 +13,13 @@ export interface EpochStart {
 
 export type EpochName = Pick<EpochStart, "epoch" | "id">;
 
-/** The outline of a history: where each of its recent epochs branched off (decision 44). */
+/**
+ * The outline of a history: its recent epochs, and the txn after which each of them began (decision 44).
+ *
+ * Zab assumes that disks keep their data, so that a zxid names the same txn on every server. Members that have lost
+ * their disks can break that assumption: they can elect a leader without committed txns, or use an epoch number twice.
+ * Two lineages show the last txn that two histories really share, so a member can tell what it would lose by following.
+ */
 export interface Lineage {
   /** Oldest first. */
   readonly epochs: readonly EpochStart[];
@@ -47,10 +53,13 @@ export interface LineageOffer extends Lineage {
   readonly tree?: { readonly root: RootSample; readonly lastChange: Zxid } | undefined;
 }
 
-/** Whether the server that last synchronized a data directory is in the configuration of the one that reads it. */
+/**
+ * Who wrote a data directory: `member` if the server that last synchronised it is in the configuration of the server
+ * that now reads it, and `non-member` if it is not.
+ */
 export const PROVENANCES = ["unknown", "member", "non-member"] as const;
 
-/** What a server holds. */
+/** A summary of a server's data, by which servers compare their data in elections and before one follows another. */
 export interface History {
   readonly sid: number;
   readonly lineage: Lineage;
@@ -69,16 +78,22 @@ export interface History {
   readonly root?: RootSample | undefined;
   /** The writer of the data and one of its peers are in the present configuration. It is not sent. */
   readonly isNative?: boolean | undefined;
-  /** The server has sent no more than a lineage. As a voter, it does not compare histories as this one does. */
+  /**
+   * Set if the server has sent at most a lineage, as Apache and earlier releases do, so that the other fields are
+   * guesses. Such a voter does not compare histories as this one does.
+   */
   readonly isGuessed?: boolean;
 }
 
 export const NO_LINEAGE: Lineage = Object.freeze({ epochs: [], joined: [] });
 /** A member that misses more elections than this is compared only with the epochs that remain. */
 export const EPOCHS_MAX = 128;
+/** The most server ids that a lineage lists. */
 export const JOINED_MAX = 1024;
+/** The most znodes in a {@link RootSample}. */
 export const SAMPLED_MAX = 8;
 
+/** Returns the lineage with `start` as its newest epoch, in place of any epoch with the same or a higher number. */
 export function withEpoch(lineage: Lineage, start: EpochStart): Lineage {
   const earlier = lineage.epochs.filter(({ epoch }) => epoch < start.epoch);
   return { ...lineage, epochs: [...earlier, start].slice(-EPOCHS_MAX) };
@@ -95,7 +110,9 @@ export function guessedHistory(sid: number, epoch: number, lastZxid = makeZxid(e
   return { sid, lineage: unknownLineage(epoch), ...position, provenance: "unknown", isGuessed: true };
 }
 
-/** Differs between any two leaders that choose the same epoch, and is never 0. */
+/**
+ * Makes an epoch's id from the time and the leader's id. It differs between two leaders of one epoch, and is never 0.
+ */
 export function epochId(wallMs: number, sid: number): number {
   return Math.floor(Math.abs(wallMs)) * 256 + (sid & 0xff) + 1;
 }
@@ -118,7 +135,10 @@ export function hasEpoch(lineage: Lineage, { epoch, id }: EpochName): boolean {
   return startOf(lineage, epoch)?.id === id;
 }
 
-/** Whether a server may have had this history. Only a lineage that reaches back to the first epoch rules it out. */
+/**
+ * Whether server `sid` may have had this history on its disk. That is ruled out only if the lineage does not list the
+ * server, and reaches back to the very first epoch.
+ */
 export function mayHaveJoined({ epochs, joined }: Lineage, sid: number): boolean {
   return joined.includes(sid) || epochs[0]?.base !== ZXID_ZERO;
 }
@@ -136,7 +156,10 @@ export function lastCommitted(history: Pick<History, "lineage" | "committed" | "
   return lineage.epochs.some((start) => skips(start, zxid)) ? ZXID_ZERO : zxid;
 }
 
-/** The same history, in which only changes to znodes count as committed. */
+/**
+ * Returns the history with `committed` lowered to the last committed change to a znode. Sessions and failed writes are
+ * not data, so losing them is no reason to stay out or to halt.
+ */
 export function changesOnly(history: History): History {
   const committed = Math.min(lastCommitted(history), history.committedChange ?? history.committed) as Zxid;
   return { ...history, committed };
@@ -152,7 +175,7 @@ export function isEmpty(history: History): boolean {
   return !hasChangesAfter(history, ZXID_ZERO);
 }
 
-/** Ensemble epochs start at 1. */
+/** Whether only a standalone server has written this history. Its txns have epoch 0, and an ensemble starts at 1. */
 export function isStandalone({ lineage, currentEpoch, lastZxid }: History): boolean {
   return currentEpoch === 0 && lineage.epochs.length === 0 && lastZxid > ZXID_ZERO && epochOf(lastZxid) === 0;
 }

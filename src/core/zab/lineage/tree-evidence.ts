@@ -43,7 +43,8 @@ export function lastChangeInSnapshot(
 ): ChangeBounds {
   const config = tree.lookup(CONFIG_PATH);
   const max = snapshotZxid || tree.lastProcessedZxid;
-  // Only the record shows whether a client has set that ACL instead of the leader.
+  // The leader sets the root's ACL for `admin.initialAdministrator`, which does not count as a change. A client could
+  // have set the same ACL, but only the commit record would show that.
   const claimedRoot = !recorded?.max && hasInitialAcl(tree) ? tree.lookup("/") : NO_NODE;
   let mzxid = 0;
   let pzxid = 0;
@@ -53,7 +54,7 @@ export function lastChangeInSnapshot(
     // Every server sets this znode locally, to a version that is a txn only after a reconfig.
     if (node !== config || (counterOf(tree.mzxid(node)) !== 0 && isUsed(tree)))
       mzxid = Math.max(mzxid, tree.mzxid(node));
-    // A later one is from the end of a session.
+    // A pzxid above the snapshot's zxid comes from the end of a session, whose deletes do not count as changes.
     if (tree.pzxid(node) <= max) pzxid = Math.max(pzxid, tree.pzxid(node));
   });
   if (!isChanged && mzxid === 0 && pzxid === 0) return { min: ZXID_ZERO, max: ZXID_ZERO };
@@ -86,7 +87,7 @@ export function rootSampleOf(database: Database): RootSample {
       .sort((a, b) => a.czxid - b.czxid)
       .slice(0, SAMPLED_MAX);
   }
-  // The stored cversion counts creates only.
+  // The stored cversion counts only creates, so it exceeds the number of children if one has been deleted.
   samples.set(database, { zxid, oldest, hasDeleted: tree.cversion(root) !== children });
   return samples.get(database)!;
 }

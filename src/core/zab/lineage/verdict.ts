@@ -1,4 +1,4 @@
-// The response to another server's history (decision 44).
+// Decides how a member responds to another server's history (decision 44). docs/internals/repair.md has the reasons.
 import { epochOf, makeZxid, ZXID_ZERO, type Zxid, zxidText } from "../../../protocol/zxid.ts";
 import type { DroppedTxns } from "../peer-io.ts";
 import {
@@ -38,7 +38,7 @@ import type { SafetyReason } from "./safety-status.ts";
 export interface Join {
   readonly kind: "join";
   readonly dropped: DroppedTxns;
-  /** The leader cannot tell from the member's last zxid which txns it has. */
+  /** The member must ask for a snapshot, usually because its last zxid would mislead the leader about its txns. */
   readonly needsSnapshot: boolean;
 }
 
@@ -47,7 +47,9 @@ export interface HistoryRejection {
   readonly kind: "reject";
   readonly reason: Extract<SafetyReason, "other-ensemble" | "ahead-of-ensemble">;
   readonly detail: string;
-  /** It has proof of a loss. If it is a voter, it asks the servers with the rejected history to halt. */
+  /**
+   * Whether the member has proof of a loss. If it is a voter, it asks the servers with the rejected history to halt.
+   */
   readonly objects: boolean;
   /** The epochs by which the rejected history is recognized, oldest first. */
   readonly epochs: readonly EpochStart[];
@@ -55,19 +57,27 @@ export interface HistoryRejection {
 
 export type HistoryVerdict = Join | HistoryRejection;
 
-/** Decides whether the member with the history `own` follows a leader, and what becomes of its txns. */
+/**
+ * Decides whether the member with the history `own` follows a leader, and what becomes of its txns.
+ *
+ * In Zab a learner simply drops the txns that its leader lacks, because they cannot have been committed. That is wrong
+ * if the leader's quorum had lost its data, or belongs to another ensemble: the learner would give up what may be the
+ * last copy of acknowledged writes. So a member stays out if the leader lacks a change that is known to be committed,
+ * or if the data has another origin. Otherwise it joins, and `dropped` says how doubtful the txns are that it gives up.
+ */
 export function judge(own: History, leader: History): HistoryVerdict {
   if (areForeign(own, leader) || supersedes(own, leader)) return otherEnsemble(own, leader);
   const verdict = judgeTxns(own, leader);
   const isSuspect = areSuspect(own, leader);
-  // The missing txns may be another ensemble's, so they do not prove a loss in this one.
+  // If the origin of the data is in doubt, the missing txns may be another ensemble's, and prove no loss in this one.
   if (verdict.kind === "reject") return isSuspect ? otherEnsemble(own, leader) : verdict;
   if (own.lastZxid <= ZXID_ZERO) return verdict;
   if (areRelated(own.lineage, leader.lineage) || !hasIds(leader.lineage)) return verdict;
   // Two empty followers of an Apache leader have no znode to differ in, and a snapshot would disconnect held clients.
   const shareEpoch = own.lineage.epochs.some((start) => hasEpoch(leader.lineage, start));
   if (shareEpoch && isEmpty(own) && isEmpty(leader)) return verdict;
-  // Without a common epoch, equal zxids may name different txns.
+  // No election is known to be common to both histories, so equal zxids may name different txns, and a DIFF could mix
+  // two trees. The member asks for a snapshot if it has no data to lose, or if anything suggests such a difference.
   if (isEmpty(own)) return replaceAll("uncommitted");
   if (isSuspect || haveConflictingZnodes(own, leader)) return replaceAll("doubtful");
   const reused = firstSuspectEpoch(own.lineage, leader.lineage);
@@ -88,6 +98,7 @@ function judgeTxns(own: History, leader: History): HistoryVerdict {
     const after = evidence === "unknown" ? ZXID_ZERO : shared === last ? own.lastZxid : shared;
     return { kind: "join", dropped: { after, evidence }, needsSnapshot };
   };
+  // The leader is not known to lack any txn of this member. That is certain only if its lineage reaches back so far.
   if (shared === last) {
     if (covers(leader.lineage, last)) return join("uncommitted");
     return own.currentEpoch > leader.currentEpoch && !isEmpty(own)
@@ -95,6 +106,7 @@ function judgeTxns(own: History, leader: History): HistoryVerdict {
       : join("unknown");
   }
 
+  // From here on, the leader lacks the txns after `shared`. The rest decides whether they may have been acknowledged.
   const hasOwnZxids = own.standaloneAfter !== undefined;
   const successor = hasOwnZxids ? undefined : successorOf(last, own, leader);
   // Held clients may have seen committed txns. A snapshot disconnects them, which a truncation does not.
@@ -109,6 +121,8 @@ function judgeTxns(own: History, leader: History): HistoryVerdict {
   if (!isExplained && !isRelated && !hasOwnZxids) return otherEnsemble(own, leader);
   const committed = txnAtOrBelow(own.lineage, changesOnly(own).committed);
   if (committed > shared) {
+    // The leader lacks a change that is known to be committed. That halts the ensemble only if the data is known to be
+    // this ensemble's, because a directory that was copied from elsewhere must not stop the service.
     const isProof = own.provenance === "member" || (own.provenance === "unknown" && isRelated);
     return aheadOfEnsemble(own, leader, committed, isProof);
   }
@@ -117,13 +131,16 @@ function judgeTxns(own: History, leader: History): HistoryVerdict {
   if (needsSnapshot) return join("doubtful", true);
   // A leader without a lineage does not reveal whether its quorum had its data.
   if (successor.id === 0) return join("unknown");
+  // The leader's history went on without these txns. They were never committed if the epoch that left them out is
+  // verified, and if the leader's history knows their epoch.
   const isEpochKnown = epochOf(last) === epochOf(successor.base) || startOf(leader.lineage, epochOf(last));
   return join(successor.isUnverified || !isEpochKnown ? "doubtful" : "uncommitted");
 }
 
 /**
- * The leader's epoch that began without `zxid`, if Zab explains that txn. It does not if the leader's history has never
- * been in the txn's epoch, or is still in it.
+ * The epoch of the leader's history that began without the txn `zxid`, as happens in Zab to a proposal that was not
+ * committed. Undefined if there is no such explanation: the leader's history has never been in the txn's epoch, or is
+ * still in it.
  */
 function successorOf(zxid: Zxid, own: History, { lineage }: History): EpochStart | undefined {
   const epoch = epochOf(zxid);
@@ -134,8 +151,9 @@ function successorOf(zxid: Zxid, own: History, { lineage }: History): EpochStart
 }
 
 /**
- * Data of another origin is usually a mixed-up directory. It is proof of a loss only if this member shared it with the
- * same peers, and those have since started from nothing while it was in their configuration and absent.
+ * Rejects a history of another origin. That is usually a mixed-up directory, so the member only stays out. It is proof
+ * of a loss only if this member shared its data with the same peers, and those have since started from nothing while it
+ * was in their configuration and absent.
  */
 export function otherEnsemble(own: History, other: History): HistoryRejection {
   const { epochs, founders, joined } = other.lineage;
@@ -149,6 +167,7 @@ export function otherEnsemble(own: History, other: History): HistoryRejection {
   return { kind: "reject", reason: "other-ensemble", detail, objects: false, epochs };
 }
 
+/** Rejects a history that lacks the txn `missing`. @param objects whether that is proof of a loss */
 export function aheadOfEnsemble(
   own: History,
   other: History,
@@ -175,6 +194,7 @@ export function aheadOfEnsemble(
  */
 export type Relation = "compatible" | "foreign" | "conflicting" | "diverged" | "behind";
 
+/** Compares this member's history with the one in another server's vote. */
 export function relationOf(own: History, other: History): Relation {
   if (areForeign(own, other)) return "foreign";
   if (own.lastZxid > ZXID_ZERO && supersedes(other, own)) {
@@ -190,6 +210,7 @@ export function relationOf(own: History, other: History): Relation {
   if (areApart && (lacksChanges || provesLossIn(ours, other))) return areMembers ? "diverged" : "foreign";
   if (contradictOrigin(own, other)) return "conflicting";
   const lacksTxns = lacksChanges || (provesLossIn(other, own) && !hasCommittedBeyond(own, other));
+  // `own` has begun an ensemble from nothing, and has no txn yet.
   const isUnused = !isRelated && own.lastZxid === ZXID_ZERO && originOf(own.lineage) !== undefined;
   const isBehind = isUnused
     ? other.lastZxid > ZXID_ZERO
@@ -210,7 +231,9 @@ export function isRejected(
   // A former standalone server rejects only an empty ensemble, which a client may have written to since.
   if (isStandalone(own) && other.lastChange !== undefined && !isEmpty(other)) return false;
   const [first] = epochs;
-  // The epochs of Apache servers have no ids, so only their numbers can tell.
+  // An epoch with an id matches only the same election. The epochs of Apache servers have no ids, so their numbers must
+  // tell: the number of a rejected epoch matches unless it is this member's own current epoch, and so does any number
+  // between the two.
   const matches = ({ epoch, id }: EpochStart, rejected: EpochStart): boolean =>
     id !== 0
       ? id === rejected.id && epoch === rejected.epoch

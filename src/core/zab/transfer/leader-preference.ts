@@ -7,14 +7,19 @@ import { IN_SYNC_MS, mayKeepLeading, preferredVoters } from "./preferred-voters.
 /** Transfers to a member are forgotten this long after the last one. */
 const FORGET_MS = 2 * 3_600_000;
 
-/** What a leader knows of one follower's connection. */
+/** What a leader knows about one connection of a follower. */
 interface Standing {
-  /** Since when it has been in sync, or since the last attempt. */
+  /** When the follower's current wait began: when it came into sync, after a silence, or at the last attempt. */
   sinceMs: number;
+  /** How many transfers to the follower have been tried on this connection. */
   attempts: number;
 }
 
-/** Decides when a leader that `preferredLeaders` does not list hands over, and to whom. It outlasts the roles. */
+/**
+ * Decides when a leader that `preferredLeaders` does not list hands over, and to whom. A listed follower must first
+ * have been in sync for a time that grows with each attempt (`IN_SYNC_MS`). The counts of transfers are kept across
+ * roles, so that a listed member that keeps failing does not cause one change of leader after another.
+ */
 export class LeaderPreference {
   readonly #context: PeerContext;
   readonly #standings = new WeakMap<ServedLearner, Standing>();
@@ -65,7 +70,7 @@ export class LeaderPreference {
     this.#transfers.set(sid, { count: this.#transfersTo(sid) + 1, lastMs: this.#context.nowMs });
   }
 
-  /** A successor that has not taken over has cost an outage, so it gets the longest wait. */
+  /** Notes that a named successor has not taken over. That has cost an outage, so it gets the longest wait. */
   failed(sid: number): void {
     this.#transfers.set(sid, { count: IN_SYNC_MS.length, lastMs: this.#context.nowMs });
   }

@@ -36,8 +36,12 @@ const ABSTAIN_MAX_MS = 2000;
 const NEVER = Number.POSITIVE_INFINITY;
 
 /**
- * Follows a requested change of leader across this member's roles, and reports its result as the event
- * `transferEnded`. `leader/outgoing-transfer.ts` does the leader's part.
+ * Follows a requested change of leader across this member's roles, and reports its result as the event `transferEnded`.
+ * `leader/outgoing-transfer.ts` does the leader's part.
+ *
+ * It also keeps this member's *abstention*: a time in which the member is no candidate, so that another one wins the
+ * election. A member abstains after it has stepped down or failed as a leader, while its disk hangs, and while it
+ * stops.
  */
 export class LeaderTransfer {
   readonly #context: PeerContext;
@@ -46,6 +50,7 @@ export class LeaderTransfer {
   #current: Transfer | undefined;
   #abstainsUntilMs = NEVER;
   #preferredSid: number | undefined;
+  /** Whether this member abstains until its overdue flush has ended. */
   #awaitsFlush = false;
   /** The successor that the last leader has named, until this member serves again. */
   #namedSid: number | undefined;
@@ -61,7 +66,10 @@ export class LeaderTransfer {
     return this.#abstainsUntilMs !== NEVER || this.#awaitsFlush || this.#context.isStopping;
   }
 
-  /** While it abstains, this member still backs a candidate that has this txn, in case a voter has failed. */
+  /**
+   * While this member abstains, it still backs any candidate that has this txn, which is its own last one. If another
+   * voter has failed, the rest may be no quorum without this member's vote.
+   */
   get requiredZxid(): Zxid | undefined {
     return this.abstains ? this.#context.lastZxid : undefined;
   }
@@ -82,10 +90,14 @@ export class LeaderTransfer {
     this.#abstainsUntilMs = nowMs + Math.min(scaleTimeout(ABSTAIN_MAX_MS, tickMs), syncLimitMs);
   }
 
-  /** A leader must flush its epoch, so all members would wait `initLimit` for one whose disk hangs. */
+  /**
+   * Abstains if the flush that this member is timing is overdue. A new leader must flush its epoch, so if this member
+   * won with a disk that hangs, all members would wait for it.
+   */
   abstainIfDiskHangs(): void {
     const { detectionTimeMs, flushProbe, nowMs } = this.#context;
-    // The probe begins half a detection time before the other voters leave their leader.
+    // The timed flush begins half a detection time before the other voters leave their leader, so a quarter of the
+    // detection time has passed by the start of the election.
     this.#awaitsFlush = flushProbe.isOverdue(nowMs, detectionTimeMs / 4);
     if (this.#awaitsFlush)
       this.#context.notice("warn", "this server has an overdue flush, so it is no candidate");
@@ -126,7 +138,9 @@ export class LeaderTransfer {
     else respond({ outcome: "rejected", reason: "another transfer is in progress" });
   }
 
-  /** Handles the leader's decision, unless that is a directed transfer. */
+  /**
+   * Handles the leader's reply to a request: it has declined, or steps down for an election. See also {@link directed}.
+   */
   replyReceived({ outcome, reason }: TransferReply): void {
     const transfer = this.#current;
     if (transfer === undefined) return;
