@@ -37,7 +37,7 @@ export class BetweenRoles {
    * the host tick in a busy loop.
    */
   get #isDiskAwaited(): boolean {
-    return !this.#context.isQuiet || this.#isReloading;
+    return !this.#context.isDiskIdle || this.#isReloading;
   }
 
   /** Whether a snapshot must be written first: the server is now a voter, but has unlogged txns from observing. */

@@ -205,7 +205,7 @@ export class PeerContext {
   }
 
   /** Whether no disk write is pending. */
-  get isQuiet(): boolean {
+  get isDiskIdle(): boolean {
     return this.#durable >= this.#appended && this.#jobsPending === 0 && this.#storesPending === 0;
   }
 

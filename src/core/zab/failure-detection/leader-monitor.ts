@@ -173,7 +173,7 @@ export class LeaderMonitor {
    */
   #requestPromises(learner: Learner): void {
     const { nowMs, promises, sid, view } = this.#context;
-    if (this.#missed < CHECKS || learner.state === "observing" || !learner.isLeaderBound) return;
+    if (this.#missed < CHECKS || learner.state === "observing" || !learner.leaderAsksConsent) return;
     const voters = [...votersOf(view)].filter((each) => each !== sid && each !== learner.leaderSid);
     this.#sender.send(voters, {
       ...this.#about(learner, "extend"),

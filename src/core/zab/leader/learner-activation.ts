@@ -117,12 +117,12 @@ export class LearnerActivation {
   /** Establishes the leader if a quorum has its history. */
   count(): void {
     if (this.#leadership.phase !== "synchronization" || !this.#hasOwnHistory) return;
-    if (this.#context.isQuorum(this.#holders())) this.#onQuorum();
+    if (this.#context.isQuorum(this.#serversWithHistory())) this.#onQuorum();
     else this.#startWaiting();
   }
 
   /** The servers that have durably stored this leader's history. */
-  #holders(): Set<number> {
+  #serversWithHistory(): Set<number> {
     const { sid, view } = this.#context;
     const holders = new Set(this.#hasOwnHistory ? [sid] : []);
     for (const learner of this.#learners) {
@@ -135,7 +135,7 @@ export class LearnerActivation {
   #isHistorySafeWith(learner: ServedLearner): boolean {
     if (this.#leadership.phase === "broadcast") return true;
     const { view } = this.#context;
-    const holders = this.#holders();
+    const holders = this.#serversWithHistory();
     if (learner.countsIn(view)) holders.add(learner.sid);
     return this.#context.isQuorum(holders);
   }

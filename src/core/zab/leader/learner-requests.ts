@@ -53,8 +53,8 @@ export class LearnerRequests {
    */
   touched(learner: ServedLearner, data: Uint8Array | null, nextPingMs: number): void {
     const { nowMs, server } = this.#context;
-    const delayMs = learner.reportedBeforeMs === nextPingMs ? Math.max(0, nextPingMs - nowMs) : 0;
-    learner.reportedBeforeMs = nextPingMs;
+    const delayMs = learner.pingAfterReportMs === nextPingMs ? Math.max(0, nextPingMs - nowMs) : 0;
+    learner.pingAfterReportMs = nextPingMs;
     if (data === null || server === null) return;
     const reader = new JuteReader(data);
     while (reader.remaining >= 12) {

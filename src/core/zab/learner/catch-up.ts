@@ -33,7 +33,7 @@ export class CatchUp {
   readonly #proposals: ReceivedProposals;
   readonly #end: RoleEnd;
   /** Whether the leader is sending its entire state, which is durable only once it is saved as a snapshot. */
-  #isComplete = false;
+  #isFullSync = false;
   /** Set if there is no usable data or the log could not be truncated. The learner then requests the entire state. */
   #requestsSnapshot: boolean;
   #mode: SyncMode | undefined;
@@ -105,7 +105,7 @@ export class CatchUp {
         }
         this.#chosen("TRUNC", zxid);
         this.#link.phase = "cutting";
-        this.#proposals.startBehind(zxid);
+        this.#proposals.startAfter(zxid);
         this.#context.hold.keepUpTo(zxid);
         this.#loseDatabase();
         this.#dropReconfigAbove(zxid);
@@ -114,7 +114,7 @@ export class CatchUp {
       case PacketType.SNAP:
         this.#chosen("SNAP", zxid);
         this.#link.phase = "receiving";
-        this.#proposals.startBehind(zxid);
+        this.#proposals.startAfter(zxid);
         this.#replaceAll();
         break;
       default:
@@ -155,7 +155,7 @@ export class CatchUp {
   }
 
   #replaceAll(): void {
-    this.#isComplete = true;
+    this.#isFullSync = true;
     this.#context.hold.release(
       "the leader sends its whole state, which does not show the results of single writes",
     );
@@ -179,7 +179,7 @@ export class CatchUp {
 
   #startSyncing(from: Zxid): void {
     this.#link.phase = "syncing";
-    this.#proposals.startBehind(from);
+    this.#proposals.startAfter(from);
     this.#link.restartClock();
   }
 
@@ -218,8 +218,8 @@ export class CatchUp {
         return false;
       case "snapshotInstalled":
         this.#databaseIsOnDisk();
-        this.#isComplete = false;
-        this.#haveHistory();
+        this.#isFullSync = false;
+        this.#finishSync();
         return true;
       default:
         return unreachable(done, "storage job");
@@ -245,8 +245,8 @@ export class CatchUp {
     this.#newLeader = { zxid, membership };
     if (this.#link.phase !== "syncing") this.#acknowledge();
     else if (this.#mayHaveLostCountedAck) this.#awaitCommit(this.#proposals.last);
-    else if (this.#isComplete || this.#mustKeep) this.#install();
-    else this.#haveHistory();
+    else if (this.#isFullSync || this.#mustStoreHistory) this.#install();
+    else this.#finishSync();
   }
 
   /**
@@ -279,7 +279,7 @@ export class CatchUp {
    * Whether this is an observer without a log that becomes a voter in the leader's configuration. Its acknowledgement
    * counts towards that configuration's quorum, so it must first write the history to disk (invariant S13).
    */
-  get #mustKeep(): boolean {
+  get #mustStoreHistory(): boolean {
     const { membership } = this.#newLeader;
     if (this.#link.isLogging || membership === null) return false;
     return memberOf(membership, this.#context.sid)?.peerType === "participant";
@@ -303,17 +303,17 @@ export class CatchUp {
   #install(): void {
     const context = this.#context;
     this.#proposals.applyCommitted();
-    if (this.#isComplete) context.database.endFuzziness();
-    if (!this.#link.isLogging && !this.#mustKeep && !context.isDamaged) {
+    if (this.#isFullSync) context.database.endFuzziness();
+    if (!this.#link.isLogging && !this.#mustStoreHistory && !context.isDamaged) {
       context.hasUnlogged = true;
       context.isDatabaseLost = false;
-      this.#haveHistory();
+      this.#finishSync();
       return;
     }
     this.#link.phase = "installing";
     this.#link.deadlineMs = Number.POSITIVE_INFINITY;
     // The snapshot replaces the whole local log. Any reconfig that the leader has is in its tree or in NEWLEADER.
-    if (this.#isComplete) this.#dropReconfigAbove(ZXID_ZERO);
+    if (this.#isFullSync) this.#dropReconfigAbove(ZXID_ZERO);
     const { lastZxid: zxid, database } = context;
     context.job({ kind: "installSnapshot", zxid, database, dropped: this.#dropped });
   }
@@ -327,7 +327,7 @@ export class CatchUp {
    * The uncommitted proposals come last, because they may belong to the new epoch, and their ACKs must follow that of
    * NEWLEADER.
    */
-  #haveHistory(): void {
+  #finishSync(): void {
     this.#link.phase = "following";
     this.#requestsSnapshot = false;
     this.#context.mayVote = true;

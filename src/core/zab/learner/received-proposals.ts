@@ -37,7 +37,7 @@ export class ReceivedProposals {
   }
 
   /** Sets the zxid that the leader's next proposal must follow. */
-  startBehind(zxid: Zxid): void {
+  startAfter(zxid: Zxid): void {
     this.#last = zxid;
   }
 

@@ -186,7 +186,7 @@ export class LeaseRounds {
       return nowMs - (this.#leftMs.get(member) ?? this.#servingSinceMs) >= promises.lengthMs;
     // An observer may be a former voter. It gives its extension up when it begins to serve, which is before its first
     // report of sessions.
-    if (learner.isObserver) return learner.reportedBeforeMs > 0;
+    if (learner.isObserver) return learner.pingAfterReportMs > 0;
     return !learner.makesPromises || this.#knowsHolders(learner);
   }
 

@@ -49,9 +49,9 @@ test("the disk is quiet once every turn's epochs are stored", () => {
   expect(take().epochs).toEqual({ current: 1, accepted: 2 });
   context.storeCurrent(2);
   context.stored();
-  expect(context.isQuiet).toBe(false);
+  expect(context.isDiskIdle).toBe(false);
   context.stored();
-  expect(context.isQuiet).toBe(true);
+  expect(context.isDiskIdle).toBe(true);
 });
 
 test.each([
@@ -61,7 +61,7 @@ test.each([
   const { context } = loneContext({ lastZxid: z(5) });
   context.job({ kind: "truncate", zxid: ZXID_ZERO });
   context.jobDone(zxid);
-  expect([context.durable, context.isQuiet]).toEqual([durable, true]);
+  expect([context.durable, context.isDiskIdle]).toEqual([durable, true]);
 });
 
 test("the extent of damaged data counts until the repair", () => {

@@ -39,7 +39,7 @@ test.each([
 
 test("a leader with an overdue epoch withdraws once per epoch, in case the others can elect nobody else", () => {
   const { state, context } = leaderParts({
-    isQuiet: false,
+    isDiskIdle: false,
     view: { committed: membershipOf(3), lastSeen: null },
     hold: { renew() {} },
     roundTrips: { typicalMs: 0 },
@@ -113,7 +113,7 @@ test.each(["dialling", "introduced", "acknowledged", "syncing"] as const)(
 
 test.each([
   ["runs Apache", { lineage: { announced: new Map([[3, guessedHistory(3, 1)]]) } }],
-  ["may wait for this member's disk", { isQuiet: false }],
+  ["may wait for this member's disk", { isDiskIdle: false }],
   ["is not watched", { detectionTimeMs: Number.POSITIVE_INFINITY }],
 ])("a learner stays with a silent leader that %s", (_, extra) => {
   const { learnerIn, leave, monitor, msUntil } = joining(extra);
@@ -176,7 +176,7 @@ test.each([
 });
 
 test("neither ordinary queries nor those to an earlier role make a leader withdraw", () => {
-  const { leave, monitor, tick } = joining({ currentEpoch: 1, isQuiet: false });
+  const { leave, monitor, tick } = joining({ currentEpoch: 1, isDiskIdle: false });
   const leader = idleLeader({ isServing: false, isQuorumConnected: true });
   const withdrawals = [
     [0, 0, 0],

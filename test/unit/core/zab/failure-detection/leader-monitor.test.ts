@@ -31,7 +31,7 @@ function following(fields: object = {}) {
     masterSid: 5,
     heardAtMs: 0,
     starvedAtMs: -Infinity,
-    isLeaderBound: true,
+    leaderAsksConsent: true,
     probes,
     ...fields,
   });
@@ -60,7 +60,7 @@ function following(fields: object = {}) {
 }
 
 test("a report goes to all members, is repeated less often, and is withdrawn when the leader returns", () => {
-  const { checks, context, role, sent, take } = following({ isLeaderBound: false });
+  const { checks, context, role, sent, take } = following({ leaderAsksConsent: false });
   expect(Array.from({ length: 15 }, () => checks(1).length).join("")).toBe("000001111001001");
   expect(sent).toEqual([{ kind: "silent", leaderSid: 5, epoch: 1, token: 0, to: [2, 3, 4, 5, 6] }]);
   override(role, { heardAtMs: context.nowMs });
@@ -99,7 +99,7 @@ test.each([
 });
 
 test("a distant member without extended leases reports after the time that a change takes", () => {
-  const { checks, context } = following({ isLeaderBound: false });
+  const { checks, context } = following({ leaderAsksConsent: false });
   for (const ms of [800, 800]) context.roundTrips.add(ms);
   expect([checks(17), checks(1)]).toEqual([[], ["silent"]]);
 });

@@ -97,7 +97,7 @@ test("an absent member is released by the time since the term began, and a forme
   promises.assume([4, 5]);
   rounds.joined();
   expect(next().released.filter((sid) => sid > 3)).toEqual([5]);
-  observer.reportedBeforeMs = state.nowMs;
+  observer.pingAfterReportMs = state.nowMs;
   rounds.joined();
   expect(next().released.filter((sid) => sid > 3)).toEqual([4, 5]);
 });
