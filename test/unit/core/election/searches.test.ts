@@ -78,7 +78,7 @@ describe("a round", () => {
   });
 
   test("of a damaged server backs only another server that covers its log", () => {
-    const self = selfOf(undefined, { lastZxid: ZXID_NONE, damagedLastZxid: 10 });
+    const self = selfOf(undefined, { lastZxid: ZXID_NONE, requiredZxid: 10 });
     expect(
       [vote(2), vote(1), vote(2, { zxid: 9 }), vote(2, { peerEpoch: 0 })].map((each) =>
         new ElectionRound(self, 1).count(2, each),
