@@ -27,12 +27,22 @@ export class HedgedLink<Link extends ClientLink> implements ClientLink {
   readonly first: Link;
   readonly #ports: HedgePorts<Link>;
   readonly #handler: ClientLinkHandler;
+  /** The connections that have not closed. `key` identifies the server's address. */
   readonly #links = new Map<Link, { readonly key: string; isOpen: boolean }>();
+  /** The address of every connection so far, oldest first. */
   readonly #dialled: string[] = [];
+  /** What the client has written before any server replied. Each connection is sent all of it when it opens. */
   readonly #written: Uint8Array[] = [];
+  /** The connection that has replied first. The others are closed at that moment. */
   #winner: Link | undefined;
+  /** The handler sees one connection, so it is told only of the first that opens. */
   #hasOpened = false;
+  /**
+   * Why the winner has closed or, without a winner, the first connection. The handler gets this failure when the last
+   * connection closes, because it knows of no other server.
+   */
   #failure: LinkFailure | undefined;
+  /** Cancels the timer for the next connection. */
   #cancel: (() => void) | undefined;
 
   constructor(server: DialTarget, ports: HedgePorts<Link>, handler: ClientLinkHandler) {
@@ -56,6 +66,11 @@ export class HedgedLink<Link extends ClientLink> implements ClientLink {
     for (const link of this.#links.keys()) if (link !== kept && this.#links.delete(link)) link.close();
   }
 
+  /**
+   * Opens one more connection, and schedules the next.
+   * @param inherited the handler whose optional callbacks, such as `resolved`, this connection calls. Only the first
+   * connection has one
+   */
   #dial(server: DialTarget, inherited?: ClientLinkHandler): Link {
     const state = { key: targetKeyOf(server), isOpen: false };
     const link: Link = this.#ports.dial(server, {
@@ -69,7 +84,8 @@ export class HedgedLink<Link extends ClientLink> implements ClientLink {
       },
       received: (bytes) => {
         if (this.#winner === undefined) {
-          // A ConnectResponse begins with a small length. Another service must not displace a slow server.
+          // A ConnectResponse begins with a small length, so its first byte is 0. Any other reply comes from a service
+          // that is not ZooKeeper, and must not win against a server that is only slow.
           if (bytes[0] !== 0 && this.#links.size > 1) {
             link.close();
             return this.#replace(link, server);

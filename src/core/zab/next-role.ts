@@ -28,9 +28,13 @@ export function afterReconfig(
   now: Membership,
   leader: number | undefined,
 ): AfterReconfig {
+  // A leader that cannot stay designates its successor when it commits the reconfig. A configuration that comes with
+  // NEWLEADER designates nobody, so only an election can replace a leader that it removes or moves.
   if (leader === undefined && !isReachable(vote.leader, before, now)) return { kind: "elect" };
   const isSameLeader = leader === undefined || leader === vote.leader;
   if (isSameLeader && peerTypeIn(before, sid) === peerTypeIn(now, sid)) return { kind: "continue" };
+  // No election has produced a vote for the designated leader, so the old vote is adapted. The version of a
+  // configuration is the zxid of its reconfig, which is the last txn of the old leader.
   const next = isSameLeader ? vote : { ...vote, leader, zxid: now.version };
   return { kind: "change", next: roleUnder(sid, next, now) };
 }

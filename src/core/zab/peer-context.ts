@@ -59,8 +59,12 @@ export class PeerContext {
   readonly flushProbe: FlushProbe = new FlushProbe(this.peerOutbox);
   /** Undefined without `oraclePath`. */
   readonly oracle: Oracle | undefined;
-  /** Keeps the clients between two roles. */
+  /** Keeps the clients connected between two roles. Such clients are *held*: they get no output until the next role. */
   readonly hold: ClientHold = new ClientHold(this);
+  /**
+   * This voter's *promises* to let no session expire without another member's report, and its own *extension*: the time
+   * for which the promises of a quorum let it keep its clients without a confirmation from the leader.
+   */
   readonly promises: LeasePromises = new LeasePromises(this);
   /** Holds all txns that this server knows to be committed. The role keeps the uncommitted ones. */
   database: Database;
@@ -70,8 +74,9 @@ export class PeerContext {
   mayVote: boolean;
   /** The disk may have lost acknowledged txns, so this server must neither lead nor serve (decision 44). */
   isDamaged: boolean;
-  /** How far the data reaches while it is damaged. */
+  /** While the data is damaged, the last txn that can be read, and whether the log is known to end there. */
   extent: DamagedExtent | undefined;
+  /** The recent epochs of this member's history, by which it detects a leader that lacks committed txns. */
   readonly lineage: LineageTracker | undefined;
   /** The highest epoch that a leader has proposed and this member has accepted. It follows no leader of a lower one. */
   acceptedEpoch: number;
@@ -88,9 +93,12 @@ export class PeerContext {
   silentSid: number | undefined;
   /** When this member last gave up leading because no quorum had connected to it. Serving as a leader resets it. */
   unreachedAtMs: number = Number.NEGATIVE_INFINITY;
+  /** The last txn that was given to the log. It is on disk once `#durable` has reached it. */
   #appended: Zxid;
   #durable: Zxid;
+  /** How many storage jobs, such as a truncation of the log, the host has not finished. */
   #jobsPending = 0;
+  /** How many Readys have epochs or configurations that are not on disk yet. */
   #storesPending = 0;
   #links = 0;
   /** When this member stopped serving. It is undefined while it serves, and until it has served once. */
@@ -159,8 +167,8 @@ export class PeerContext {
   }
 
   /**
-   * The last txn in the tree or, while clients are held, the last one that the hold keeps out of the tree. Between two
-   * roles, once the log is flushed, this is the last txn on disk.
+   * The last txn in the tree. While clients are held, logged txns without a COMMIT stay out of the tree, and this is
+   * the last of those. Between two roles, once the log is flushed, it is the last txn on disk.
    */
   get lastZxid(): Zxid {
     return this.hold.lastUndecided ?? this.database.lastProcessedZxid;
@@ -174,7 +182,10 @@ export class PeerContext {
     return this.lineage?.yieldedEpoch ?? this.currentEpoch;
   }
 
-  /** The zxid with which this member votes. An empty member that yields votes as if it had no txns. */
+  /**
+   * The zxid with which this member votes. A member that has never changed a znode may still have txns of sessions.
+   * When it yields to a member with data, it votes as if it had no txns, so that those cannot make it win.
+   */
   get votingZxid(): Zxid {
     return this.lineage?.yieldedEpoch === 0 && isEmpty(this.history) ? ZXID_ZERO : this.lastZxid;
   }
@@ -331,6 +342,7 @@ export class PeerContext {
     };
   }
 
+  /** Creates the machine that serves clients in a new role. */
   startServer(role: ServerRole, extra: Partial<MachineOptions>): ServerMachine {
     const machine = new ServerMachine({
       ...this.machineOptions(),

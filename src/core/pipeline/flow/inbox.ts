@@ -17,7 +17,8 @@ interface Chunk {
 
 /**
  * - `early`: the client has sent the frames before it could have the reply to its handshake, so a close drops them
- * - `limited`: a client limit has delayed a frame, and governs the inbox until it is empty
+ * - `ordinary`: the frames wait for any other reason, such as too many requests in flight
+ * - `limited`: a client limit has delayed a frame. The inbox keeps this kind until it is empty
  */
 export type InboxKind = "early" | "ordinary" | "limited";
 
@@ -30,17 +31,26 @@ export class Inbox<Decoded = unknown> {
   kind: InboxKind;
   /** The decoded first frame of a `limited` inbox. It is kept so that a large multi is not decoded for each attempt. */
   firstRequest: Decoded | undefined = undefined;
-  /** The last turn in which a frame has arrived. */
+  /**
+   * The last turn in which a frame has arrived. `early` frames wait for a turn without input, because a close may be
+   * arriving behind them.
+   */
   arrivalTurn = 0;
-  /** Since when the first frame has been the first. */
+  /** When the first frame reached the head of the inbox. A rate limit delays it only for a limited time from then. */
   firstSinceMs: number;
   /**
    * The number of frames up to and including the last release of a lock. A client limit must not delay these frames.
    */
   urgent = 0;
-  /** The number of frames that still run although their connection is leaving. */
+  /**
+   * When the server is about to release the connection, only pings run, and this many frames at the head of the inbox
+   * (`Inboxes.setLeaving`).
+   */
   accepted = 0;
-  /** Since when frames have been arriving faster than the inbox can hold them. A brief relief does not reset it. */
+  /**
+   * Since when frames have been arriving faster than the inbox can hold them, so that the socket is not read. This time
+   * is kept if the inbox fills again soon after `roomSinceMs`.
+   */
   fullSinceMs: number;
   /** When the server last resumed reading the socket after the inbox had been full. */
   roomSinceMs: number = Number.NEGATIVE_INFINITY;

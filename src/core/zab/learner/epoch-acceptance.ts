@@ -33,7 +33,8 @@ export class EpochAcceptance {
   }
 
   /**
-   * Handles the leader's first packet.
+   * Handles the leader's first packet. The learner accepts the epoch, unless it rejects the leader's history or has
+   * accepted a higher epoch. In those two cases its role ends, and a Menagerie leader is sent DECLINE.
    *
    * @param lastZxid the last zxid that this server reports to the leader
    * @throws JuteError if the packet is not LEADERINFO
@@ -49,6 +50,9 @@ export class EpochAcceptance {
     const verdict = checkLeader(context, link.leaderSid, epoch, offer);
     if (verdict.kind === "reject" && isOurs) link.send(encodeDecline(verdict.reason));
     if (!joinsOrStaysOut(verdict, context, this.#end)) return;
+    // By accepting an epoch, this server has promised to follow no leader of a lower one. This check comes after that
+    // of the history, because a DECLINE without a reason tells the leader that raising its epoch would let this server
+    // join.
     if (epoch < context.acceptedEpoch) {
       if (isOurs) link.send(encodeDecline());
       this.#end.ended(
@@ -57,12 +61,16 @@ export class EpochAcceptance {
       );
       return;
     }
+    // The leader's lineage becomes this server's once the sync is complete. If the sync keeps none of the local txns,
+    // an unrelated local lineage is dropped now, because a crash could otherwise leave it beside the leader's data.
     const keepsTxns = context.history.lastZxid !== ZXID_ZERO && !verdict.needsSnapshot;
     if (context.lineage?.follow(offer ?? unknownLineage(epoch), keepsTxns)) context.storeLineage();
     link.phase = "acknowledged";
     link.restartClock();
     link.isLeaderOurs = isOurs;
+    // Without an offer, as from Apache, the verdict rests on a guess. It is not kept, and `checkSync` judges again.
     link.verdict = offer && verdict;
+    // A learner that needs a snapshot reports the zxid 0, as if its log were empty.
     this.#accept(epoch, verdict.needsSnapshot ? ZXID_ZERO : lastZxid, this.#canVerify(offer));
   }
 
@@ -111,6 +119,8 @@ export class EpochAcceptance {
       context.storeAccepted(epoch);
     }
     this.#epoch = epoch;
+    // When it joins a leader that has sent an offer, the learner also reports a committed txn that its disk has lost.
+    // The leader marks its epoch as unverified if it lacks that txn too.
     const own = this.#link.verdict && !this.#isChanging ? context.history : undefined;
     this.#link.sendDurable(encodeAckEpoch(lastZxid, reply, own && lostTxn(own)));
   }

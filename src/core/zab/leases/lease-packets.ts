@@ -5,14 +5,20 @@ import { encodeWithData, PacketType, requireData } from "../packets.ts";
 import type { Packet } from "../peer-io.ts";
 import { type LeaseTiming, readTiming, writeTiming } from "./lease-timing.ts";
 
-/** The data of LEASE, which is a leader's query or a follower's reply. */
+/**
+ * The data of LEASE, which is a leader's query or a follower's reply (`lease-rounds.ts`).
+ *
+ * A voter's *promise* to a member, its *holder*, means that the voter consents to no session expiry until that member
+ * has reported its active sessions. A member with the promises of a quorum has an *extension*: a time in which it keeps
+ * its clients connected without a confirmation from the leader. `lease-promises.ts` has the rules.
+ */
 export interface LeaseMessage {
   /** The number of the round, and its start on the leader's clock. The reply repeats both. */
   readonly round: number;
   readonly leaderMs: number;
   /**
-   * A time on the follower's clock. In a query it is the end of the follower's extension, or 0 if there is none. In a
-   * reply it is the current time.
+   * A time on the follower's clock. In a query it is the end of the holders' extension, or 0 if there is none. In a
+   * reply it is the current time, with which the leader converts that end to the follower's clock.
    */
   readonly followerMs: number;
   /** In a query, the members to which the follower must make a promise. In a reply, those to which it has one. */

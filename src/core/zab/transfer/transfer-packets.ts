@@ -1,4 +1,8 @@
-// The packets of a transfer (decision 47). Only Menagerie servers get them.
+// The packets of a leadership transfer (docs/internals/leader-changes.md#leadership-transfer). Only Menagerie servers
+// get them. They are sent in this order:
+// 1. TRANSFER, if an operator has asked a learner: that learner passes the request to its leader.
+// 2. SUCCESSION: the leader offers the leadership to its followers, and each replies with the same packet type.
+// 3. HANDOVER: the leader names its successor, and ends its role. If it names none, it replies to TRANSFER instead.
 import { JuteReader } from "../../../protocol/jute-reader.ts";
 import { JuteWriter } from "../../../protocol/jute-writer.ts";
 import { ZXID_NONE, type Zxid } from "../../../protocol/zxid.ts";
@@ -8,7 +12,7 @@ import type { DurablePacket, Packet } from "../peer-io.ts";
 /** Asks a follower whether it is ready for a change of leader. */
 export const SUCCESSION_OFFER: Packet = encodeBare(PacketType.SUCCESSION, ZXID_NONE);
 
-/** By their number on the wire. */
+/** The index is the number that is sent. `unreachable` means that no quorum could recently connect to the follower. */
 const IMPAIRMENTS = [undefined, "slowDisk", "unreachable"] as const;
 
 /** Why a follower should lead only on request, or as the last resort. */
@@ -18,7 +22,10 @@ export type Impairment = NonNullable<(typeof IMPAIRMENTS)[number]>;
 export interface SuccessionReply {
   /** Whether it is willing to lead. */
   readonly isAvailable: boolean;
-  /** Whether its own `preferredLeaders` lets it remain the leader. */
+  /**
+   * Whether its own `preferredLeaders` lets it remain the leader. Members with different lists could otherwise keep
+   * handing over to each other.
+   */
   readonly wouldStay: boolean;
   readonly impairment?: Impairment | undefined;
 }
@@ -67,7 +74,12 @@ export function decodeTransferRequest(data: Uint8Array | null): number | undefin
   return successor < 0 ? undefined : successor;
 }
 
-/** The leader's reply to that request, if no HANDOVER follows. With `elected` it steps down, otherwise it continues. */
+/**
+ * The leader's reply to a learner's request for a transfer, if no HANDOVER follows:
+ * - `rejected`: the leader has not attempted a transfer, and continues to lead.
+ * - `failed`: it has aborted the attempt, and continues to lead.
+ * - `elected`: it cannot name a successor, and steps down so that an election chooses one.
+ */
 export interface TransferReply {
   readonly outcome: (typeof REPLY_OUTCOMES)[number];
   readonly reason: string;

@@ -25,6 +25,8 @@ export async function recoverMember(
   const epochs = new EpochFiles(ports.disk, directory.snapDir);
   const createRepair = async () =>
     new (await modulesOf(ports).dataRepair()).DataRepair(storageFactory, directory, ports);
+  // A repair *fences* the directory: it marks `currentEpoch`, so that Apache refuses to start on the damaged data. A
+  // fence that is still there shows that the repair of an earlier start has not finished.
   const interrupted = (await epochs.isFenced()) ? await createRepair() : undefined;
   const canRepair = hasOtherVoters(config) && (await remembersEpochs(epochs));
   const diagnosis = await diagnose(storageFactory.recover(directory, { canRepair }));
@@ -33,6 +35,7 @@ export async function recoverMember(
     return { recovered: await repair.begin(diagnosis.damage), repair };
   }
   if (diagnosis.recovered === undefined) throw diagnosis.rejection;
+  // The damage that the earlier start found is gone, so no repair will run and remove the fence.
   if (interrupted !== undefined) {
     await epochs.unfence();
     ports.log.warn({}, "the data of this server was damaged at its last start, and is readable again");

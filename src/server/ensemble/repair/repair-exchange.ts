@@ -16,8 +16,13 @@ import { encodeStandalone, type RepairMessage, repairMessageIn } from "./repair-
 const SERVED_BYTES_MAX = 256 * 1024;
 
 /**
- * Sits between the election links and the state machine. It supplies log records to damaged members, and passes the
- * other messages and the ticks on to the fetcher, the vote screen and the halt.
+ * Sits between the election links and the state machine. Members append *repair messages* to their election
+ * notifications (docs/internals/repair.md#repair-messages), which the state machine does not know. This class answers a
+ * damaged member's request for log records itself, and passes everything else, and the ticks, to three parts:
+ *
+ * - `RecordFetcher` requests the records that this member has lost, while it is damaged.
+ * - `VoteScreen` keeps a vote from the state machine if counting it could lose data.
+ * - `SafetyHalt` stops the service if a voter has proof that committed txns are missing.
  */
 export class RepairExchange {
   readonly #context: RepairContext;
@@ -43,6 +48,7 @@ export class RepairExchange {
     return this.#repairFetcher?.repair.isDamaged ? this.#repairFetcher : undefined;
   }
 
+  /** Schedules the next tick. Each tick calls this again, until {@link close}. */
   start(): void {
     if (this.#isClosed) return;
     const { config, ports } = this.#context;
@@ -53,18 +59,24 @@ export class RepairExchange {
     });
   }
 
-  /** Handles a notification from another server. */
+  /**
+   * Handles a notification from another server. Only a server in the configuration may request or supply records, or
+   * halt this member. The vote of any other server still goes to the `VoteScreen`.
+   */
   received(input: NotificationReceived): void {
     const { from, payload } = input;
     const vote = voteIn(payload);
     const message = repairMessageIn(payload);
     const isMember = isKnown(from, this.#context.machine.view);
+    // Records, objections and their confirmations (`halted`) follow a notification that only carries them, so its vote
+    // is not counted.
     if (vote === undefined) this.#context.step(input);
     else if (message?.kind === "records") {
       if (isMember) this.#fetcher?.replyReceived(from, message);
     } else if (message?.kind === "objection" || message?.kind === "halted") {
       if (isMember) this.#halt.received(from, message);
     } else {
+      // This is a real vote. It comes with its sender's history, with a damaged sender's request for records, or alone.
       const request = message?.kind === "lineage" ? undefined : message;
       if (isMember) this.#halt.voteReceived(from);
       if (this.#screen.admits(input, vote, message) && isMember) {
@@ -72,6 +84,7 @@ export class RepairExchange {
         if (request !== undefined) void this.#serve(from, request);
         this.#fetcher?.notified(from, vote, request);
       }
+      // The screen has kept this vote, and passes it on now unless it must wait. The vote may also free earlier ones.
       this.#screen.release();
     }
   }
@@ -82,7 +95,10 @@ export class RepairExchange {
     this.#screen.unreachable(sid);
   }
 
-  /** Carries out a turn, with this member's history, or its request for records, in the notifications. */
+  /**
+   * Has the network perform a Ready, after appending this member's history to each notification. A damaged member
+   * appends its request for records instead.
+   */
   perform(ready: PeerReady, network: { perform(ready: PeerReady): void }): void {
     const requests = this.#fetcher?.requestsIn(ready);
     const notify = ready.notify.map(({ to, payload }, at) => ({
@@ -98,9 +114,16 @@ export class RepairExchange {
     this.#cancelTick?.();
   }
 
+  /**
+   * Replies to a damaged member with the log records after the zxid `first.after`, without the `first.skip` bytes that
+   * the member already has. Requests that arrive during the read start no second read. Only the newest of them is
+   * served afterwards, and only if it asks for something else.
+   */
   async #serve(to: number, first: RepairMessage): Promise<void> {
     const { machine, ports, storage, notify } = this.#context;
     const { recordBytesMax } = storage.storageFactory;
+    // A request with the zxid -1 asks for no records. And a member skips only a part of one record, so a larger `skip`
+    // is invalid.
     if (first.after < 0 || first.skip > recordBytesMax + RECORD_FRAME_BYTES) return;
     const isBusy = this.#requests.has(to);
     this.#requests.set(to, first);

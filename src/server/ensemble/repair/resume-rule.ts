@@ -11,9 +11,17 @@ import type { Zxid } from "../../../protocol/zxid.ts";
  */
 export type SuspectedLoss = "torn" | "lost-flush" | "zeroed" | "unknown" | "digest";
 
-/** Another voter, as its last notification shows it. */
+/**
+ * Another voter, as its last notification shows it:
+ * - `intact`: it reports no damage, and its vote is for a candidate with txns.
+ * - `empty`: it reports no damage, and its vote is for a candidate without any txn.
+ * - `abstaining`: it reports no damage, and votes for no candidate.
+ * - `doubtful`: it has a {@link SuspectedLoss} too, and may resume as well.
+ * - `damaged`: it has damage with which it can never resume.
+ */
 export interface VoterState {
   readonly kind: "empty" | "abstaining" | "intact" | "doubtful" | "damaged";
+  /** The zxid in its vote or, if it has damage, the last txn that it can read. */
   readonly lastZxid: Zxid;
 }
 
@@ -43,6 +51,7 @@ export function mayResume(facts: ResumeFacts): "soon" | "late" | "no" {
   const { sid, suspectedLoss, lastZxid, committed, view, voters } = facts;
   const having = (...kinds: VoterState["kind"][]): number[] =>
     [...voters].filter(([, { kind }]) => kinds.includes(kind)).map(([each]) => each);
+  // This is positive if the other voter is beyond `zxid`, and negative if it is behind.
   const lead = (other: number, zxid: Zxid): number => voters.get(other)!.lastZxid - zxid;
   // The member does not resume if the intact voters can elect a leader that has its committed txns, because that leader
   // will repair it. Nor does it resume if the running voters would be no quorum even with it.
@@ -53,12 +62,21 @@ export function mayResume(facts: ResumeFacts): "soon" | "late" | "no" {
   // Among members with such damage, the one with the longest log resumes first, and the higher id breaks a tie. One
   // with a shorter log could complete a quorum that lacks txns which another voter still has.
   if (having("doubtful").some((other) => (lead(other, lastZxid) || other - sid) > 0)) return "no";
+  // A torn write is the ordinary result of a power failure, and none of its txns is known to be committed. It is the
+  // only loss with which a member resumes while another voter is certainly damaged.
   if (suspectedLoss === "torn") return "soon";
   if (having("damaged").length > 0) return "no";
   const areAllRunning = [...votersOf(view)].every((each) => each === sid || voters.has(each));
+  // An absent voter may have the lost txns, but the member waits for it only for a while. A disk that ignores flushes
+  // would otherwise need an operator after every power failure.
   if (suspectedLoss === "lost-flush") return areAllRunning ? "soon" : "late";
+  // The remaining losses may be large, so the member never resumes while a voter that could have the txns is absent.
   if (!areAllRunning) return "no";
+  // The digest itself may be wrong, and then it is wrong in every member's log. So it is disregarded only if no other
+  // voter is intact.
   if (suspectedLoss === "digest") return having("intact").length === 0 ? "late" : "no";
+  // The loss is `zeroed` or `unknown`. If no other voter shows any txn, there is nobody to wait for. Otherwise the
+  // member never gives up txns that are known to be committed, and gives up the others only after the long wait.
   if (having("empty", "abstaining").length === voters.size) return "soon";
   return suspectedLoss === "unknown" ? "late" : "no";
 }

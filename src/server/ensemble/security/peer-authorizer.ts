@@ -69,6 +69,8 @@ export class PeerAuthorizer {
 
   /** On the quorum port and the port for observers the login comes first, then the packet with the server id. */
   async admitLearner(held: HeldLink): Promise<void> {
+    // A learner always sends first, whether or not it logs in. Waiting for its first bytes here keeps `#beginsLogin`
+    // from taking a slow learner for one that does not log in.
     await held.peek(startsWithAuthStep);
     const user = await this.#authenticate(held, undefined);
     await this.#authorize(held, { sid: await held.peek(learnerSid), user });
@@ -83,6 +85,7 @@ export class PeerAuthorizer {
     }
   }
 
+  /** Runs the peer's SASL login, and returns its user. Returns undefined if the peer need not log in, and does not. */
   async #authenticate(held: HeldLink, sid: number | undefined): Promise<string | undefined> {
     const { acceptors, ensemble, principalHosts, view } = this.#options;
     if (acceptors === undefined) return undefined;
@@ -96,6 +99,10 @@ export class PeerAuthorizer {
     );
   }
 
+  /**
+   * Whether the peer's next bytes begin a login. The answer is false if the link closes. It is also false if the login
+   * is optional and the peer sends nothing for {@link OPTIONAL_LOGIN_MS}.
+   */
   async #beginsLogin(held: HeldLink): Promise<boolean> {
     const { timer, ensemble } = this.#options;
     let hasWaited = false;
@@ -109,6 +116,10 @@ export class PeerAuthorizer {
       .finally(stopTimer);
   }
 
+  /**
+   * Throws unless the peer's Kerberos principal and its certificate fit the server id that it claims. Otherwise anybody
+   * with valid credentials could vote and acknowledge txns in the name of another member.
+   */
   async #authorize(held: HeldLink, claim: ClaimedIdentity): Promise<void> {
     const { view, ensemble, principalHosts } = this.#options;
     // A reconfig may have added the peer's host since its login.
@@ -121,6 +132,8 @@ export class PeerAuthorizer {
       if (await this.#hasCertificate(held, hosts)) return;
       throw new Error(falseClaim(claim.sid, hosts, credential));
     }
+    // There is no host to compare the certificate with: the id is not in the configuration, or its line has only a
+    // wildcard address. With reconfig the peer may be about to join, so it is admitted, and `review` checks it later.
     if (ensemble.allowsReconfig) return this.#noteJoining(held, claim);
     // A new server receives all data. Without reconfig, only an identity that could be a member anyway may be one.
     if (isKnown(claim.sid, view()) || (await this.#hasCertificate(held, hostsOf(view())))) return;
@@ -136,6 +149,7 @@ export class PeerAuthorizer {
     return certificate === undefined || certifies === undefined || certifies(certificate, hosts);
   }
 
+  /** Returns why this Kerberos user may not be server `sid`, or undefined if it may. */
   #rejection(sid: number | undefined, user: string | undefined): string | undefined {
     const { ensemble, view, acceptors, principalHosts } = this.#options;
     // A DIGEST-MD5 user is not tied to a host.
