@@ -5,7 +5,10 @@ import { digestLogin } from "../machine/digest-login.ts";
 import type { DialTarget } from "../machine/server-list.ts";
 import { MovingLink, type MovingLinkHandler, type MovingLinkOptions } from "./moving-link.ts";
 
-/** A session with more watches than this does not move. A server accepts twice as much from all arriving sessions. */
+/**
+ * A session with more watches than this does not move. A server accepts at most twice as much from all arriving
+ * sessions together, and less if it has little memory.
+ */
 const WATCH_BYTES_MAX = 32 * 1024 * 1024;
 
 /** Opens the links of our own client. Unless that is turned off, each of them moves the session if its server allows. */

@@ -251,11 +251,9 @@ export class ClientHold {
 
 /**
  * Whether an election separates `term` from `before`, so that no request sent to the earlier leader can be committed
- * any more. Only then may the unanswered writes of held clients be submitted again. The same leader could still process
- * the first copy of such a write, which would then be applied twice.
- *
- * A higher epoch alone is no proof, because a Menagerie leader can begin an epoch without an election. The id in the
- * lineage changes only with an election. If a term has no id, the leader itself must have changed.
+ * any more. Only then may the unanswered writes of held clients be submitted again, or a write could be applied twice.
+ * A higher epoch alone does not show an election
+ * (docs/internals/leader-changes.md#a-write-that-is-missing-from-the-history-can-never-commit).
  */
 export function isLaterTerm(term: Term, before: Term): boolean {
   if (term.epoch <= before.epoch) return false;

@@ -30,13 +30,12 @@ export interface GraceMember {
 const byConnection = new WeakMap<object, Grace>();
 
 /**
- * Decides how long the holds of one session may outlast its connection
- * (docs/internals/session-leases.md#holds-that-outlast-their-connection).
+ * Decides how long the holds of one session may outlast its connection.
  *
- * A hold must end before its session can expire, or the lock would have two holders. Replies to reads and pings do not
- * show that the session is safe, because a server that is cut off from the quorum goes on sending them. A committed
- * write does: no leader expires the session within one timeout after that write was sent. All limits therefore count
- * from the last such write. If the program writes too rarely, this class sends a write that changes nothing.
+ * A hold must end before its session can expire, or the lock would have two holders. A server that is cut off from the
+ * quorum goes on replying to reads and pings, so all limits count from the last committed write instead. If the program
+ * writes too rarely, this class sends a write that changes nothing. The argument, which is weaker on Apache's servers,
+ * is in docs/internals/session-leases.md#holds-that-outlast-their-connection.
  */
 export class Grace {
   readonly #client: Client;

@@ -86,7 +86,8 @@ const OWNERS = { ephemeral: new PathMap<PathOwner>(), persistent: new PathMap<Pa
  * one session, so the server cannot tell whose znode it is. If each acted alone, closing one would delete the znode of
  * the others.
  *
- * The newest user decides the data. When the last user leaves, the znode is removed and this owner is never used again.
+ * The newest user decides the data. When the last user leaves, this owner is never used again, and the znode is removed
+ * unless {@link leave} finds that it must stay.
  */
 export class PathOwner {
   readonly #client: Client;
@@ -186,7 +187,7 @@ export class PathOwner {
 
   /**
    * Has the newest remaining user write its own data, so that the data of `user` disappears as its znode would have.
-   * Nothing is written if either user has `onClose: "leave"`, or if the remaining user was given no data.
+   * Nothing is written if either user has `outlastsClose`, or if the remaining user was given no data.
    */
   #replaceDataOf(user: ZnodeUser): void {
     const successor = this.#users.at(-1)!;
@@ -317,7 +318,8 @@ export class PathOwner {
    *
    * An ephemeral znode is ours if our session owns it. A persistent znode is ours if the reply to our create has named
    * it and `close` asks for the removal. Otherwise it must be unchanged, and hold exactly the data that we sent. If
-   * another process has created such a znode, deleting it loses no data, and that process creates it again.
+   * another process has created such a znode, deleting it loses no data, and that process creates it again. Empty
+   * data identifies nothing, so a failed start leaves such a znode, and only `close` deletes it.
    */
   async #remove(user: ZnodeUser, deadline: Deadline): Promise<void> {
     const [client, path, last, created] = [this.#client, this.#path, this.#last, this.#created];

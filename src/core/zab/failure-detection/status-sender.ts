@@ -7,15 +7,10 @@ import { encodeStatus, type StatusMessage } from "./status-message.ts";
 const QUIET_MS = 3 * FINALIZE_WAIT_MS;
 
 /**
- * Sends status messages without stalling the election of an Apache server.
- *
- * Apache ends an election only after a time without any notification, and restarts that wait even for a notification
- * that it ignores. Regular status messages would keep it from ever deciding. So a server that has just voted or won
- * gets one message and then a pause, which ends early if the server replies.
- *
- * Apache also repeats its own vote only after a silence, which doubles each time, and a member that joins the election
- * late depends on that repetition. For the messages about a silent leader, the pause therefore lasts for `syncLimit`,
- * which is as long as this member can go on sending them.
+ * Sends status messages without stalling the election of an Apache server. Apache ends an election, and repeats its own
+ * vote, only after a time without any notification, so regular status messages would keep it from doing either. A
+ * server that has just voted or won therefore gets one message and then a pause, which ends early if it replies.
+ * docs/internals/leader-changes.md#status-messages explains the two lengths of that pause.
  */
 export class StatusSender {
   readonly #context: PeerContext;

@@ -24,9 +24,8 @@ interface Waiter {
  * confirms a session, for its own clients or for a learner's.
  *
  * A leader that has been replaced may not have noticed. If it kept confirming sessions, their clients would stay
- * connected while the new leader expires those sessions and gives their locks to others. But if a quorum still followed
- * at some time, any other leader starts later, and gives every session its full timeout from then on.
- * docs/internals/session-leases.md has the whole argument.
+ * connected while the new leader expires those sessions and gives their locks to others.
+ * docs/internals/session-leases.md#why-the-connection-closes-in-time has the argument.
  */
 export class QuorumContact implements QuorumAccess {
   readonly #context: PeerContext;

@@ -27,13 +27,12 @@ interface Round {
 }
 
 /**
- * Replies to a sync only after a quorum has confirmed this leader since the sync arrived (decision 46). A leader that
- * has been replaced may not have noticed. If it replied on its own, the client's next read could miss writes that the
- * new leader has already acknowledged.
+ * Replies to a sync only after a quorum has confirmed this leader since the sync arrived. A leader that has been
+ * replaced may not have noticed. If it replied on its own, the client's next read could miss writes that the new leader
+ * has already acknowledged.
  *
- * The confirmation is a round of PINGs whose zxid is a token. Every follower, Apache's too, copies the zxid of a PING
- * into its reply, so a reply with a round's token was sent after that round began. One round is open at a time, and all
- * syncs that arrive meanwhile share the next.
+ * A quorum confirms the leader by replying to a *round* of PINGs, whose zxid is the round's token, or by acknowledging
+ * a later proposal. docs/internals/zab.md#a-sync-is-confirmed-by-a-quorum has the argument.
  */
 export class SyncRounds {
   readonly #context: PeerContext;

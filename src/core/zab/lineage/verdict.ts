@@ -63,7 +63,8 @@ export type HistoryVerdict = Join | HistoryRejection;
  * In Zab a learner simply drops the txns that its leader lacks, because they cannot have been committed. That is wrong
  * if the leader's quorum had lost its data, or belongs to another ensemble: the learner would give up what may be the
  * last copy of acknowledged writes. So a member stays out if the leader lacks a change that is known to be committed,
- * or if the data has another origin. Otherwise it joins, and `dropped` says how doubtful the txns are that it gives up.
+ * if the member has txns of a later epoch than the leader's, or if the data belongs to another ensemble. Otherwise it
+ * joins, and `dropped` says how doubtful the txns are that it gives up.
  */
 export function judge(own: History, leader: History): HistoryVerdict {
   if (areForeign(own, leader) || supersedes(own, leader)) return otherEnsemble(own, leader);

@@ -105,7 +105,11 @@ function planFromDisk(facts: SyncFacts, inspection: LogInspection): SyncPlan | u
   return { mode: "DIFF", zxid: last, after: peer, diskThrough: through };
 }
 
-/** Whether the learner may be sent TRUNC to `to`. A zxid with counter 0 is no txn, so no log has a record to cut at. */
+/**
+ * Whether the learner may be sent TRUNC to `to`. A zxid with counter 0 is the start of an epoch, and is in no log.
+ * Apache keeps one record too many if the target of a TRUNC is not in its log (quorum-protocol 3.4). Menagerie's
+ * truncation needs no such record, but the rule applies to every learner.
+ */
 function canCut({ peer, cutsExactly, epoch }: SyncFacts, to: Zxid): boolean {
   if (counterOf(to) === 0) return false;
   // Truncating within the current epoch is safe for any learner, because the same txns will be sent again.

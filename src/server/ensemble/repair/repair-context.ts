@@ -12,7 +12,10 @@ export interface RepairContext
   readonly candidateSeen: (epoch: number) => void;
 }
 
-/** For how many ticks a claim or an objection stays valid. Its sender repeats it on every tick while it runs. */
+/**
+ * For how many ticks a claim or an objection stays valid. A voter that is damaged or objects repeats its message on
+ * every tick. The claim of an intact voter is renewed only by its next notification.
+ */
 export function validityTicks({ config }: RepairContext): number {
   return Math.max(3, config.ensemble.syncLimitTicks);
 }
