@@ -38,8 +38,8 @@ export class HedgedLink<Link extends ClientLink> implements ClientLink {
   /** The handler sees one connection, so it is told only of the first that opens. */
   #hasOpened = false;
   /**
-   * Why the winner has closed or, without a winner, the first connection. The handler gets this failure when the last
-   * connection closes, because it knows of no other server.
+   * Why the winner has closed or, without a winner, why the first connection has. The handler gets this failure when
+   * the last connection closes.
    */
   #failure: LinkFailure | undefined;
   /** Cancels the timer for the next connection. */

@@ -91,7 +91,7 @@ export class PeerContext {
   isStopping = false;
   /** The leader or observer master that was reported or left as silent, until this member next joins one. */
   silentSid: number | undefined;
-  /** When this member last gave up leading because no quorum had connected to it. Serving as a leader resets it. */
+  /** When `JoinMonitor` last concluded that no quorum can connect to this member. Serving as a leader resets it. */
   unreachedAtMs: number = Number.NEGATIVE_INFINITY;
   /** The last txn that was given to the log. It is on disk once `#durable` has reached it. */
   #appended: Zxid;

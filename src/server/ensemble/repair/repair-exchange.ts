@@ -84,7 +84,7 @@ export class RepairExchange {
         if (request !== undefined) void this.#serve(from, request);
         this.#fetcher?.notified(from, vote, request);
       }
-      // The screen has kept this vote, and passes it on now unless it must wait. The vote may also free earlier ones.
+      // The screen keeps each member's vote that counts. It now passes on those that need not wait, earlier ones too.
       this.#screen.release();
     }
   }

@@ -72,8 +72,7 @@ export function mayResume(facts: ResumeFacts): "soon" | "late" | "no" {
   if (suspectedLoss === "lost-flush") return areAllRunning ? "soon" : "late";
   // The remaining losses may be large, so the member never resumes while a voter that could have the txns is absent.
   if (!areAllRunning) return "no";
-  // The digest itself may be wrong, and then it is wrong in every member's log. So it is disregarded only if no other
-  // voter is intact.
+  // A digest can be wrong in every member's log. The member disregards it only if no other voter is intact.
   if (suspectedLoss === "digest") return having("intact").length === 0 ? "late" : "no";
   // The loss is `zeroed` or `unknown`. If no other voter shows any txn, there is nobody to wait for. Otherwise the
   // member never gives up txns that are known to be committed, and gives up the others only after the long wait.
