@@ -1,5 +1,6 @@
 // The same operator on Menagerie and on Apache ZooKeeper. docs/internals/reliability/drills.md is the manual.
 import { inParallel } from "../../src/base/concurrency.ts";
+import { RELEASED_COMMITS } from "../../test/support/release/releases.ts";
 import { proofCommand, seconds, wholeNumber } from "../reports/command.ts";
 import { saveJson, saveText } from "../reports/files.ts";
 import type { Drill } from "./drill.ts";
@@ -8,7 +9,6 @@ import { generatePlan } from "./generator/generate.ts";
 import { type DrillPlan, drillOf } from "./generator/plan.ts";
 import { searchSeeds } from "./generator/search.ts";
 import { namedDrills } from "./named-drills.ts";
-import { RELEASED_COMMITS } from "./products.ts";
 import { TOLERANCE_MS } from "./results/compare.ts";
 import { type DrillOutcome, totalOf } from "./results/outcome.ts";
 import { comparisonText, type DrillComparison, verdictText } from "./results/table.ts";

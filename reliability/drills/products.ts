@@ -7,20 +7,6 @@ import type { ServerKind } from "../../test/support/servers/server-process.ts";
 /** The product that every drill is compared with. */
 export const BASELINE = "apache-3.9";
 
-export const RELEASED_COMMITS = [
-  "89656238",
-  "1b53b295",
-  "b222ed35",
-  "3f77f50c",
-  "eede5173",
-  "4142a6e0",
-  "ae4e6f32",
-  "91945877",
-  "5f255831",
-  "6aa2a61d",
-  "d8d3ecb3",
-] as const;
-
 const BUILDS = join(REPOSITORY, ".cache/reliability/releases");
 
 export interface DrilledProduct {

@@ -6,6 +6,7 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vites
 import * as client from "../../src/client/index.ts";
 import * as recipes from "../../src/recipes/index.ts";
 import { startTestServer } from "../../src/testing/index.ts";
+import { releasedSince } from "../support/release/releases.ts";
 import { bundle } from "../support/repository/bundle.ts";
 import { temporaryDirectory } from "../support/servers/test-server.ts";
 import { until } from "../support/until.ts";
@@ -14,7 +15,7 @@ import { extract } from "./support/released-tests.ts";
 const DEADLINE_MS = 40_000;
 const today = { ...client, ...recipes };
 
-describe.each(["91945877", "5f255831", "6aa2a61d"])("%s", (commit) => {
+describe.each(releasedSince("91945877"))("%s", (commit) => {
   const root = temporaryDirectory("release");
   let release: typeof today;
 

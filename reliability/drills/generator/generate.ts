@@ -1,6 +1,7 @@
+import { RELEASED_COMMITS } from "../../../test/support/release/releases.ts";
 import { SeededRandom } from "../../differential/seeded-random.ts";
 import type { DrillSetup } from "../drill.ts";
-import { BASELINE, RELEASED_COMMITS } from "../products.ts";
+import { BASELINE } from "../products.ts";
 import type { RestartOrder } from "./actions.ts";
 import type { DrillPlan, PlannedStep } from "./plan.ts";
 

@@ -1,6 +1,6 @@
+import { RELEASED_COMMITS } from "../../../test/support/release/releases.ts";
 import type { Drill, DrillSetup } from "../drill.ts";
 import type { Operator } from "../operator.ts";
-import { RELEASED_COMMITS } from "../products.ts";
 import { foreignFiles } from "../site/foreign-files.ts";
 import * as act from "./actions.ts";
 

@@ -2,10 +2,11 @@
 import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
+import { RELEASED_COMMITS } from "../../../test/support/release/releases.ts";
 import type { Drill } from "../drill.ts";
 import type { Operator } from "../operator.ts";
 import { must } from "../procedures.ts";
-import { BASELINE, RELEASED_COMMITS } from "../products.ts";
+import { BASELINE } from "../products.ts";
 
 async function rollTo(op: Operator, product: string): Promise<void> {
   await op.rollingRestart(({ id }) => op.use(product, id));

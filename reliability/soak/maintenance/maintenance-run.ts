@@ -1,5 +1,6 @@
 import { type Client, connect } from "../../../src/client/index.ts";
-import { buildProduct, productOf, RELEASED_COMMITS } from "../../drills/products.ts";
+import { RELEASED_COMMITS } from "../../../test/support/release/releases.ts";
+import { buildProduct, productOf } from "../../drills/products.ts";
 import { saveJson } from "../../reports/files.ts";
 import { DEADLINE_MS, Installation } from "../installation.ts";
 import { checkAccess, checkExpiry } from "./access-checks.ts";

@@ -23,7 +23,7 @@ export interface Release {
 
 const recording = (name: string): string => join(import.meta.dirname, "../../golden/vectors/releases", name);
 
-/** The commits whose programs and data must keep working. */
+/** The commits whose programs and data must keep working, oldest first. */
 export const RELEASES: readonly Release[] = [
   { commit: "89656238", recording: recording("0.1.0"), hasOperatorFiles: false },
   { commit: "1b53b295", recording: recording("1b53b295"), hasOperatorFiles: true },
@@ -45,7 +45,7 @@ export const RELEASES: readonly Release[] = [
     hasRecipeFiles: true,
     hasRevocationLists: true,
   },
-  ...["4142a6e0", "ae4e6f32", "91945877", "5f255831", "6aa2a61d"].map((commit) => ({
+  ...["4142a6e0", "ae4e6f32", "91945877", "5f255831", "6aa2a61d", "d8d3ecb3"].map((commit) => ({
     commit,
     recording: recording(commit),
     hasOperatorFiles: true,
@@ -57,6 +57,15 @@ export const RELEASES: readonly Release[] = [
     hasExportedCounters: true,
   })),
 ];
+
+export const RELEASED_COMMITS: readonly string[] = RELEASES.map(({ commit }) => commit);
+
+/** This released commit and all later ones. */
+export function releasedSince(commit: string): readonly string[] {
+  const index = RELEASED_COMMITS.indexOf(commit);
+  if (index === -1) throw new Error(`${commit} is not a released commit`);
+  return RELEASED_COMMITS.slice(index);
+}
 
 /** The lines of a text file in a release's recording. */
 export function recordedLines({ recording }: Release, name: string): string[] {
