@@ -104,7 +104,7 @@ test.each<[string, Files]>([
     `export MENAGERIE_CA=${caFile} MENAGERIE_CERT=${certFile} MENAGERIE_KEY=${keyFile}`,
   );
   const probe = `import("${CHART_PROBE}").then(({ srvr }) => srvr("127.0.0.1", ${server.secureClientPort})).then(console.log)`;
-  expect(await succeeds(pod, `node --no-deprecation -e '${probe}'`)).toContain("Mode: standalone");
+  expect(await succeeds(pod, `node --throw-deprecation -e '${probe}'`)).toContain("Mode: standalone");
 });
 
 test.each<[keyof Files, string, string | Buffer]>([

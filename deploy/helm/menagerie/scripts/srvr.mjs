@@ -33,8 +33,10 @@ async function tlsOptions() {
  * @returns {Promise<string>}
  */
 export async function srvr(name, port, host = name) {
+  // Node.js 26 rejects an IP address as `servername`. Without that option, it checks the certificate against `host`.
+  const servername = net.isIP(name) ? undefined : name;
   const socket = caFile
-    ? tls.connect({ host, port, servername: name, ...(await tlsOptions()) })
+    ? tls.connect({ host, port, servername, ...(await tlsOptions()) })
     : net.connect({ host, port });
   socket.setTimeout(5000, () => socket.destroy(new Error("timed out")));
   socket.write("srvr");
