@@ -17,7 +17,7 @@ if errorlevel 1 (
   exit /b 1
 )
 if not exist "%~dp0..\dist\bin\zk-server.js" (
-  echo Error: there is no build in %~dp0..\dist. Run 'npm install' in %~dp0.. first. 1>&2
+  echo Error: there is no build in %~dp0..\dist. Run 'npm install' and 'npm run build' in %~dp0.. first. 1>&2
   exit /b 1
 )
 exit /b 0

@@ -85,7 +85,7 @@ fi
 
 zk_program() {
   if [ ! -f "$ZOOBINDIR/../dist/bin/$1" ]; then
-    echo "Error: there is no build in $(cd "$ZOOBINDIR/.." && pwd)/dist. Run 'npm install' there first." >&2
+    echo "Error: there is no build in $(cd "$ZOOBINDIR/.." && pwd)/dist. Run 'npm install' and 'npm run build' there first." >&2
     exit 1
   fi
   echo "$ZOOBINDIR/../dist/bin/$1"

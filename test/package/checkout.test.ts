@@ -21,6 +21,14 @@ test("npm install on the oldest Node prints no warning, and a clean clone stays 
   expect(await status(clone)).toBe("");
 });
 
+test("npm start says what to run if the installation has built nothing", async () => {
+  const project = await Project.create();
+  onTestFinished(() => project.remove());
+  const cwd = join(project.directory, "clone");
+  await run("git", ["clone", "--quiet", clone, cwd], { cwd: project.directory });
+  await expect(run("npm", ["start", "--ignore-scripts"], { cwd })).rejects.toThrow("run `npm run build`");
+});
+
 test("npm ci without development tools, on the newest Node: npm start serves, and nothing else is installed", async () => {
   const project = await Project.create();
   onTestFinished(() => project.remove());

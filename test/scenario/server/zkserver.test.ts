@@ -480,7 +480,7 @@ describe("an incomplete installation", () => {
     checkout.rename("elsewhere", "dist");
     expect(code).toBe(1);
     expect(stderr).toBe(
-      `Error: there is no build in ${checkout.root}/dist. Run 'npm install' there first.\n`,
+      `Error: there is no build in ${checkout.root}/dist. Run 'npm install' and 'npm run build' there first.\n`,
     );
   });
 
