@@ -3,6 +3,7 @@ import { RecordedWorkload } from "../../support/consistency/recorded-workload.ts
 import { EnsembleProcesses } from "../../support/ensemble/ensemble.ts";
 import { verdict } from "../../support/ensemble/ensemble-verdict.ts";
 import type { ServerKind } from "../../support/servers/server-process.ts";
+import { inFullTier } from "../../support/suites/tiers.ts";
 import { APACHE_MATRIX, SUBJECT } from "../support/suite.ts";
 
 /** Writes that are acknowledged before the next server is replaced. */
@@ -23,7 +24,7 @@ async function replaceAll(
 }
 
 describe("three servers are replaced one by one under load, and back (C12)", () => {
-  it.each<ServerKind>([...APACHE_MATRIX, "apache-3.10"])(
+  it.each<ServerKind>([...APACHE_MATRIX, ...inFullTier("apache-3.10")])(
     "from %s and back: no write is lost, no session expires",
     async (apache) => {
       await using ensemble = await EnsembleProcesses.start({ members: [apache, apache, apache] });
