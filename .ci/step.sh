@@ -16,6 +16,8 @@ named=() shard=() known=() report= is_listing= running=
 
 full() { if [[ $is_listing || $TEST_TIER == full || ${#named[@]} != 0 ]]; then TEST_TIER=full "$@"; fi; }
 
+unsharded() { if [[ ${#shard[@]} == 0 ]]; then "$@"; fi; }
+
 privileged() {
   local CONFINE=()
   "$@"

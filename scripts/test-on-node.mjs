@@ -12,6 +12,8 @@ const CLOSE_TO_NODE = [
   "unit/transport/",
   "unit/storage/node-",
   "unit/cli/process/v8-flags",
+  "unit/server/clients/thread-plan",
+  "unit/server/time-ports",
   "unit/protocol/",
   "unit/base/",
 ];

@@ -72,6 +72,31 @@ test("lists a failed test with the first line of its message", () => {
   );
 });
 
+test.each([
+  [["skipped", "passed"], ["--full"], 0],
+  [["skipped", "skipped"], ["--full"], 1],
+  [["todo", "pending"], ["a", "b", "skips"], 1],
+  [["skipped", "skipped"], [], 0],
+  [["skipped", "skipped"], ["--full", "a"], 0],
+  [["skipped", "skipped"], ["--full", "--shard=1/2"], 0],
+])("with a test that two steps report as %j, %j exits with %i", (statuses, args, status) => {
+  const skips = /^.* check skips .*$/m.exec(readFileSync(join(REPOSITORY, ".ci/run"), "utf8"))![0];
+  const names = ["a", "b"];
+  const suites = names.map((name) => `suite ${name} sh -c 'cp ${name}.json .cache/ci' sh`);
+  const runner = runnerWith(...suites, skips);
+  for (const [index, name] of names.entries()) {
+    const file = (base: string, status?: string) => ({
+      name: `/copy ${name}/test/${base}.test.ts`,
+      assertionResults: [{ status, fullName: "works" }],
+    });
+    const testResults = [file("sum", statuses[index]), file("product", "passed")];
+    writeFileSync(join(runner, `../../${name}.json`), JSON.stringify({ testResults }));
+  }
+  const result = run(runner, ...args);
+  expect(result.status).toBe(status);
+  expect(result.stdout.includes("no step has run test/sum.test.ts: works")).toBe(status === 1);
+});
+
 test("stops after a failed preparation", () => {
   const runner = runnerWith("prepare a false", "check b true");
   expect(run(runner)).toMatchObject({ status: 1, started: ["a"], last: "0 passed, 1 failed" });
