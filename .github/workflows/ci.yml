@@ -76,7 +76,17 @@ jobs:
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
+      - if: matrix.privileged
+        run: .ci/nest-cgroup.sh
       - run: .ci/run ${{ env.FULL && '--full' || '' }} install build ${{ matrix.steps }}
+      - if: env.FULL
+        uses: actions/upload-artifact@v7
+        with:
+          name: reports-${{ github.job }}-${{ strategy.job-index }}
+          path: .cache/ci/*.json
+          include-hidden-files: true
+          if-no-files-found: ignore
+          overwrite: true
 
   # The step `kubernetes` is missing, because it needs cgroups of version 1.
   full:
@@ -97,3 +107,18 @@ jobs:
           - { steps: peers applications, privileged: true }
     container: *debian
     steps: *run-steps
+
+  skips:
+    name: Every test ran in some step
+    needs: [checks, full]
+    runs-on: ubuntu-latest
+    timeout-minutes: 10
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      - uses: actions/download-artifact@v8
+        with:
+          pattern: reports-*
+          path: reports
+      - run: node .ci/skips.mjs reports

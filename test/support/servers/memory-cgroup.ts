@@ -1,7 +1,11 @@
 import { existsSync, mkdirSync, readFileSync, rmdirSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 
-/** A real cgroup with a memory limit and no swap, as a child of this process's own. It needs root on Linux. */
+/**
+ * A real cgroup with a memory limit and no swap. It needs root on Linux. Under version 1 it is a child of this process's
+ * own cgroup. Under version 2 it is a sibling, because only the machine's root cgroup can have both processes and
+ * children with limits. In a container, `.ci/nest-cgroup.sh` makes room for siblings.
+ */
 export class MemoryCgroup {
   readonly #directory: string;
   readonly #isVersion1: boolean;
@@ -10,8 +14,8 @@ export class MemoryCgroup {
   constructor(name: string, limitBytes: number) {
     const own = readFileSync("/proc/self/cgroup", "utf8");
     const version1 = /^\d+:memory:(.*)$/m.exec(own)?.[1];
-    const parent = join("/sys/fs/cgroup", version1 ? `memory${version1}` : /^0::(.*)$/m.exec(own)![1]!);
-    this.#directory = join(parent, `menagerie-${name}-${process.pid}`);
+    const parent = version1 ? `memory${version1}` : dirname(/^0::(.*)$/m.exec(own)![1]!);
+    this.#directory = join("/sys/fs/cgroup", parent, `menagerie-${name}-${process.pid}`);
     this.#isVersion1 = version1 !== undefined;
     const files = version1
       ? ["memory.limit_in_bytes", "memory.swappiness"]
@@ -23,7 +27,8 @@ export class MemoryCgroup {
       if (existsSync(swap)) writeFileSync(swap, "0");
     } catch (error) {
       this.remove();
-      throw error;
+      const advice = "In a privileged container with cgroups of version 2, run .ci/nest-cgroup.sh first";
+      throw new Error(`cannot limit the memory of ${this.#directory}. ${advice}`, { cause: error });
     }
   }
 
