@@ -80,6 +80,25 @@ describe("a line that fails", () => {
     ["diff package.json /a", "diff /a package.json"],
     ["help creat", "help create"],
     ["help foobar", "help"],
+    ["ls ／", "the ASCII character / instead of ／"],
+    ["ls 、", "the ASCII character / instead of 、"],
+    ["delete ／a", "the ASCII character / instead of ／"],
+    ["get a／b", "the ASCII character / instead of ／"],
+    ["set /a／b data", "the ASCII character / instead of ／"],
+    ["create /a／b/c", "the ASCII character / instead of ／"],
+    ["ls －s /", "the ASCII character - instead of －"],
+    ["ls —s /", "the ASCII character - instead of —"],
+    ["get “/a”", 'the ASCII character " instead of “'],
+    ["ls\u3000/", "an ASCII space instead of the full-width one"],
+    ["ｌｓ /", "the ASCII character l instead of ｌ"],
+    ["setAcl /a world：anyone：r", "the ASCII character : instead of ："],
+    ["create /new data world:anyone：r", "the ASCII character : instead of ："],
+    ["create /new “some data”", 'create /new "some data"'],
+    // Names and data may contain full-width punctuation.
+    ["get 配置（旧）", "get /配置（旧）"],
+    ["create /a 你好，世界", "get /a"],
+    ["create /new 时间 上午：九点", 'create /new "时间 上午：九点"'],
+    ["set /none（旧） 是／否", "create /none（旧） 是／否"],
   ])("%s", async (line, advice, ...apache: string[]) => {
     const { err, exitCode } = await type(line);
     expect(err).toEqual(expect.arrayContaining(apache));
@@ -118,6 +137,7 @@ describe("ignored args are reported", () => {
   test.each([
     ["set /a some words", "some", ["Ignored: words", 'Try: set /a "some words"']],
     ["set /a some words -s", "some", ["Ignored: words", 'Try: set /a "some words" -s']],
+    ["set /a “some words”", "“some", ["Ignored: words”", 'Try: set /a "some words"']],
     ["set -s /a 5 6 7", "5", ["Ignored: 7"]],
     ["get /a true /m", undefined, ["Ignored: /m"]],
     ["sync /a /m", undefined, ["Ignored: /m"]],

@@ -5,6 +5,7 @@ import { type CliError, UsageError } from "../../frame/cli-error.ts";
 import { COMMANDS, commandNamed, WRITE_COMMANDS } from "../command-table.ts";
 import { parseOptions } from "../parsing/option-parser.ts";
 import { lineOf } from "../parsing/tokenize.ts";
+import { fullWidthAdvice, withoutTypographicQuotes } from "./full-width.ts";
 
 /** The context needed to suggest a correction. */
 export interface AdviceContext {
@@ -21,7 +22,7 @@ export async function adviceFor(
 ): Promise<string | undefined> {
   const [name = "", ...args] = line;
   const row = commandNamed(name);
-  if (row === undefined) return otherCommand(name, args, isSession);
+  if (row === undefined) return fullWidthAdvice(name, "command") ?? otherCommand(name, args, isSession);
   const swapped = swappedFile(name, args);
   if (swapped !== undefined) return swapped;
   if (error instanceof UsageError) return otherWord(error, line) ?? `${name} ${row.usage}`;
@@ -30,8 +31,7 @@ export async function adviceFor(
   const [path = "", ...rest] = parseOptions(args, options).args;
   switch (error.code) {
     case "NONODE":
-      if (name === "create") return missingParents(path, exists);
-      return name === "set" && !line.includes("-b") ? lineOf(["create", path, rest[0]!]) : undefined;
+      return fullWidthAdvice(path, "path") ?? (await missingZnode(line, path, rest, exists));
     case "NODEEXISTS":
       // Hints get pasted, so none overwrites or deletes. This znode may belong to a live master.
       return lineOf(parseOptions(args, options).has("e") ? ["stat", "-w", path] : ["get", path]);
@@ -63,7 +63,7 @@ export function withQuotedData(line: readonly string[], data: readonly string[])
     line.flatMap((arg) => {
       if (arg !== rest[0]) return arg;
       rest.shift();
-      return rest.length + 1 === data.length ? data.join(" ") : [];
+      return rest.length + 1 === data.length ? withoutTypographicQuotes(data.join(" ")) : [];
     }),
   );
 }
@@ -130,12 +130,24 @@ function swappedFile(name: string, args: readonly string[]): string | undefined 
 
 function otherWord({ wrong, right }: UsageError, line: readonly string[]): string | undefined {
   if (wrong === undefined) return undefined;
+  const fullWidth = fullWidthAdvice(wrong, "argument");
+  if (fullWidth !== undefined) return fullWidth;
   const meant = line[0] === "ls" && /^-\w*l/.test(wrong) ? "-s" : right;
   if (meant !== undefined) return lineOf(line.map((arg) => (arg === wrong ? meant : arg)));
   // The unknown option may be data that starts with a dash, which needs `--` before it.
   const pathAt = line.findIndex((arg) => arg.startsWith("/"));
   const isData = ["create", "set"].includes(line[0]!) && pathAt > 0 && line.indexOf(wrong) === pathAt + 1;
   return isData ? lineOf([...line.slice(0, pathAt), "--", ...line.slice(pathAt)]) : undefined;
+}
+
+async function missingZnode(
+  line: readonly string[],
+  path: string,
+  rest: readonly string[],
+  exists: (path: string) => Promise<boolean>,
+): Promise<string | undefined> {
+  if (line[0] === "create") return missingParents(path, exists);
+  return line[0] === "set" && !line.includes("-b") ? lineOf(["create", path, rest[0]!]) : undefined;
 }
 
 async function missingParents(
@@ -154,6 +166,8 @@ async function missingParents(
 function validAcl(line: readonly string[], rest: readonly string[]): string {
   const isSetAcl = line[0] === "setAcl";
   const acl = (isSetAcl ? rest[0] : rest[1]) ?? "";
+  const fullWidth = fullWidthAdvice(acl, "acl");
+  if (fullWidth !== undefined) return fullWidth;
   if (acl.startsWith("auth:")) return "addauth digest user:password, then run this command again";
   if (isSetAcl || acl.includes(":"))
     return isSetAcl
