@@ -9,6 +9,7 @@ import { readStored, type StoredResult } from "./stored-results.ts";
 import { type ReportLayout, resultTable, rowPerMetric, rowPerWorkload } from "./tables.ts";
 
 const PAGE = "docs/reference/performance.md";
+const INTERNALS_PAGE = "docs/internals/measurements.md";
 const PLOT = "images/fleet-latency.svg";
 
 /** The layout of each generated section. */
@@ -37,6 +38,9 @@ const LAYOUTS = {
   proxy: rowPerMetric,
   others: rowPerMetric,
 } satisfies Record<string, ReportLayout>;
+
+/** The sections that only contributors need. */
+const INTERNAL_SECTIONS: ReadonlySet<string> = new Set(["member", "others"]);
 
 function groupBy(
   results: readonly StoredResult[],
@@ -75,7 +79,7 @@ function sectionOf({ suite, name, metrics }: StoredResult): keyof typeof LAYOUTS
   return suite === "proxy" || suite === "fleet" || suite === "member" ? suite : "others";
 }
 
-/** Renders the performance page and the README from the stored results, keyed by path. */
+/** Renders the pages of measurements and the README from the stored results, keyed by path. */
 export function pageFiles(repository: string): Map<string, string> {
   const stored = readStored(repository);
   const files = new Map<string, string>();
@@ -85,7 +89,8 @@ export function pageFiles(repository: string): Map<string, string> {
   };
   for (const [section, layout] of Object.entries(LAYOUTS)) {
     const results = stored.filter((each) => sectionOf(each) === section);
-    fill(PAGE, section, results.length === 0 ? "" : resultTable(results, layout));
+    const page = INTERNAL_SECTIONS.has(section) ? INTERNALS_PAGE : PAGE;
+    fill(page, section, results.length === 0 ? "" : resultTable(results, layout));
   }
   const serving = stored.find(({ suite, name }) => suite === "fleet" && name === "serving");
   const plot = serving && latencyPlot(serving);

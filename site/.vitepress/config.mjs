@@ -57,7 +57,7 @@ export default {
       { text: "API", link: `/${API}` },
       { text: "Commands", link: "/docs/reference/commands" },
       { text: "Configuration", link: "/docs/reference/configuration" },
-      { text: "Internals", link: "/docs/internals/" },
+      { text: "For contributors", link: "/docs/internals/" },
     ],
     sidebar: sidebars(),
     outline: [2, 3],

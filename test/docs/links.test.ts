@@ -35,6 +35,31 @@ it("the manual links to the internals instead of naming their paths", () => {
   expect(paths).toEqual([]);
 });
 
+it("no page for users links to the pages for contributors, except for one pointer in the index", () => {
+  const isForContributors = (path: string) => /^(docs\/internals\/|test\/|ARCHITECTURE|CONTRIBUTING)/.test(path);
+  const links = pages()
+    .filter((page) => !isForContributors(page))
+    .flatMap((page) =>
+      linksOf(ROOT, page)
+        // The README is also the repository's front page, so it may link to the two pages beside it.
+        .filter((target) => isForContributors(target) && (page !== "README.md" || target.includes("/")))
+        .map((target) => `${page}: ${target}`),
+    );
+  expect(links).toEqual(["docs/README.md: docs/internals/README.md"]);
+});
+
+it("no text of the product names a page of the internals", () => {
+  const files = ["src", "dashboard-ui", "conf", "docs/prometheus"].flatMap((folder) =>
+    readdirSync(join(ROOT, folder), { recursive: true, encoding: "utf8" })
+      .filter((name) => /\.(tsx?|sh|cfg|yml|json)$/.test(name))
+      .map((name) => `${folder}/${name}`),
+  );
+  expect(files.length).toBeGreaterThan(500);
+  const withoutComments = (file: string) =>
+    readFileSync(join(ROOT, file), "utf8").replace(/(?<=^|\s)(\/\*.*?\*\/|\/\/[^\n]*)/gs, "");
+  expect(files.filter((file) => /\binternals\/[\w/-]+\.md/.test(withoutComments(file)))).toEqual([]);
+});
+
 it("the pages in the package link only to files that it contains", () => {
   const isPacked = (path: string) => PACKED.some((entry) => `${path}/`.startsWith(`${entry}/`));
   const manual = [...pages(), ...TEST_PAGES].filter(isPacked);

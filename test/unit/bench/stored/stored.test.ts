@@ -13,6 +13,7 @@ import { SUITE_NAMES, SUITES } from "../../../../bench/suites/index.ts";
 import { CPU_COST, cost, P99, RATE } from "../../../../bench/workloads.ts";
 
 const PAGE = "docs/reference/performance.md";
+const INTERNALS_PAGE = "docs/internals/measurements.md";
 
 /** A result in which Apache has 100 for the rate, the p99 and the CPU time. */
 function multi(ours: number[], others: Figures = {}): StoredResult {
@@ -28,7 +29,7 @@ function checkoutWith(...results: StoredResult[]): string {
   const directory = mkdtempSync(join(tmpdir(), "bench-"));
   onTestFinished(() => rmSync(directory, { recursive: true }));
   mkdirSync(join(directory, "bench/stored"), { recursive: true });
-  for (const page of [PAGE, "README.md"]) cpSync(join(REPOSITORY, page), join(directory, page));
+  for (const page of [PAGE, INTERNALS_PAGE, "README.md"]) cpSync(join(REPOSITORY, page), join(directory, page));
   for (const result of results) store(directory, result);
   return directory;
 }
@@ -119,7 +120,7 @@ describe("bench --store", () => {
 
   it("publishes the ratio of the figures beside it, although the median round has another", () => {
     const rounds = { apache: [[100], [50], [200]], menagerie: [[90], [60], [220]] };
-    expect(pageFiles(checkoutWith(multi([], rounds))).get(PAGE)).toContain(
+    expect(pageFiles(checkoutWith(multi([], rounds))).get(INTERNALS_PAGE)).toContain(
       "| 90.0 | 100 | 0.90 (0.90 … 1.20) |",
     );
   });
@@ -156,7 +157,7 @@ describe("bench --store", () => {
       SUITES[suite].map(({ name }) => ({ ...multi([1, 1, 1]), suite, name, title: `<${suite} ${name}>` })),
     );
     const files = pageFiles(checkoutWith(...all));
-    for (const { title } of all) expect(files.get(PAGE)!).toContain(title);
+    for (const { title } of all) expect(files.get(PAGE)! + files.get(INTERNALS_PAGE)!).toContain(title);
   });
 
   it("has only results of this version; a release measures them again", () => {
