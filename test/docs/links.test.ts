@@ -36,7 +36,8 @@ it("the manual links to the internals instead of naming their paths", () => {
 });
 
 it("no page for users links to the pages for contributors, except for one pointer in the index", () => {
-  const isForContributors = (path: string) => /^(docs\/internals\/|test\/|ARCHITECTURE|CONTRIBUTING)/.test(path);
+  const isForContributors = (path: string) =>
+    /^(docs\/internals\/|test\/|ARCHITECTURE|CONTRIBUTING)/.test(path);
   const links = pages()
     .filter((page) => !isForContributors(page))
     .flatMap((page) =>

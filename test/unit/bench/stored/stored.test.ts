@@ -29,7 +29,8 @@ function checkoutWith(...results: StoredResult[]): string {
   const directory = mkdtempSync(join(tmpdir(), "bench-"));
   onTestFinished(() => rmSync(directory, { recursive: true }));
   mkdirSync(join(directory, "bench/stored"), { recursive: true });
-  for (const page of [PAGE, INTERNALS_PAGE, "README.md"]) cpSync(join(REPOSITORY, page), join(directory, page));
+  for (const page of [PAGE, INTERNALS_PAGE, "README.md"])
+    cpSync(join(REPOSITORY, page), join(directory, page));
   for (const result of results) store(directory, result);
   return directory;
 }
