@@ -20,7 +20,9 @@ import {
   type WatchChanges,
 } from "./watch-effects.ts";
 
+/** A session whose auth packets take more than this does not move. */
 const CREDENTIAL_BYTES_MAX = 256 * 1024;
+/** The watches are sent to the next server in frames of at most this size. */
 const WATCH_FRAME_BYTES = 128 * 1024;
 /** A request that has been through this many moves may be what makes the servers close the connection. */
 const FRUITLESS_MOVES_MAX = 3;
@@ -37,12 +39,13 @@ interface SeenEvent {
 }
 
 /**
- * Follows the frames of a connection, and keeps what another server needs to continue it: the pending requests, the
- * credentials, the watches, and how far replies and events have been received.
+ * Follows the frames of a connection for `SessionMover`, and keeps what another server needs to continue the connection
+ * after a move: the pending requests, the credentials, the watches, and how far replies and events have been received.
  *
- * The next server replays from this record, so a mistake in it could repeat a write or lose a watch event. Whenever the
- * tracker meets something that it cannot record exactly, it *pins* the session to its server. The application then sees
- * an ordinary connection loss instead of a move (docs/internals/session-moves.md#what-the-client-must-do).
+ * From this record, the next server *replays* the replies and events that the previous server has not delivered, so a
+ * mistake in the record could repeat a write or lose a watch event. Whenever the tracker meets something that it cannot
+ * record exactly, it *pins* the session to its server. The application then sees an ordinary connection loss instead of
+ * a move (docs/internals/session-moves.md#what-the-client-must-do).
  */
 export class ConnectionTracker implements WatchChanges {
   /** Whether the connection has state that cannot be carried over. Nothing is tracked from then on. */
@@ -58,6 +61,7 @@ export class ConnectionTracker implements WatchChanges {
   readonly #sent = new Fifo<SentRequest>();
   /** A ping's reply can overtake others, so pings have a queue of their own. */
   readonly #pings = new Fifo<SentRequest>();
+  /** The number of pending requests of each kind that delays other requests or prevents a move. */
   readonly #pending = { barrier: 0, auth: 0, login: 0, blocking: 0 };
   readonly #credentials: Buffer[] = [];
   #watches = new WatchSet();
@@ -70,7 +74,9 @@ export class ConnectionTracker implements WatchChanges {
    * the tracker adds only at that reply, so they are applied afterwards. The session cannot move in between.
    */
   #missed: SeenEvent[] = [];
+  /** Whether the application has read one of {@link KEEPER_DIALECT_PATHS}. The next server must be told. */
   #isKeeperDialect = false;
+  /** The size limit for bulk replies that the application has announced, or 0. The next server must be told. */
   #replyBytesMax = 0;
   /** The number of moves that have begun with pending requests since the last reply. */
   #fruitlessMoves = 0;
@@ -98,6 +104,7 @@ export class ConnectionTracker implements WatchChanges {
     return Math.min(this.#sent.peek()?.sentMs ?? never, this.#pings.peek()?.sentMs ?? never);
   }
 
+  /** Rules out any further move of this connection, and frees what was recorded for one. */
   pin(): void {
     this.isPinned = true;
     this.bytes = 0;
@@ -138,6 +145,7 @@ export class ConnectionTracker implements WatchChanges {
     const request = (xid === Xid.ping ? this.#pings : this.#sent).shift();
     const err = intAt(frame, 12);
     const isRejected = err === ErrorCode.AUTHFAILED || err === ErrorCode.SESSIONCLOSEDREQUIRESASLAUTH;
+    // The session must not move after a failed login, or after a reply that does not belong to the oldest request.
     if (request === undefined || isRejected || (xid !== Xid.ping && xid !== intAt(request.frame, 0))) {
       this.pin();
       return true;
@@ -164,6 +172,7 @@ export class ConnectionTracker implements WatchChanges {
     const type = reader.readInt();
     reader.readInt();
     const event = { type, path: reader.readString() ?? "" };
+    // An event with a zxid proves only that the earlier txns are complete, because more events of its own may follow.
     if (zxid <= 0) this.#missed.push(event);
     else {
       this.advance((zxid - 1) as Zxid);
@@ -182,7 +191,8 @@ export class ConnectionTracker implements WatchChanges {
 
   #readReplyReceived({ frame, kind }: SentRequest, reply: Uint8Array, err: number): void {
     const type = intAt(frame, 4);
-    // A discovery path returns a Stat that has no czxid, and sets no watch.
+    // Clients *discover* a server's extensions by reading special paths. Such a read changes how the server treats the
+    // connection, and sets no watch. Its reply is recognised by a Stat whose czxid is 0.
     const statAt = reply.length - Stat.bytesMin;
     const isDiscovery = kind === "barrier" && type === OpCode.getData && err === ErrorCode.OK;
     if (isDiscovery && intAt(reply, statAt) === 0 && intAt(reply, statAt + 4) === 0)
@@ -193,6 +203,9 @@ export class ConnectionTracker implements WatchChanges {
     this.#missed = [];
   }
 
+  /**
+   * Records what the read of a discovery path has changed on the server (docs/internals/bulk-operations.md#discovery).
+   */
   #discovered(path: string): void {
     if (path.startsWith(OFFER_PATH_PREFIX))
       this.#replyBytesMax = Math.min(Number(path.slice(OFFER_PATH_PREFIX.length)), 0x7fff_ffff);

@@ -1,12 +1,18 @@
 import { FRAME_HEADER_BYTES, FrameReader } from "../../protocol/frame.ts";
 import { JuteWriter } from "../../protocol/jute-writer.ts";
 
-/** One direction of a relayed connection. A chunk whose frames all pass unchanged is passed on without a copy. */
+/**
+ * Passes one direction of a connection through `SessionMover`, which may remove frames and add its own. The bytes
+ * arrive in *chunks*, as the socket delivers them. A chunk whose frames all pass unchanged is passed on without a copy.
+ */
 export class FrameRelay {
   #reader: FrameReader;
   #chunks: Uint8Array[] = [];
   /** The frames of the current chunk that have passed so far. */
   readonly #passed: Uint8Array[] = [];
+  /**
+   * Whether the current chunk can still be passed on as it is: it begins with a frame, and none was removed or added.
+   */
   #isIntact = false;
 
   constructor(frameBytesMax: number) {
@@ -70,6 +76,7 @@ export class FrameRelay {
     return chunks;
   }
 
+  /** Copies the frames that have passed into one new chunk. */
   #flush(): void {
     const passed = this.#passed;
     if (passed.length === 0) return;

@@ -3,7 +3,10 @@ import { MOVE_LEASE } from "../../protocol/move-wire.ts";
 const NEVER = Number.POSITIVE_INFINITY;
 const MOVE_MS_MAX = 5_000;
 // These are fractions of the session's timeout.
-/** The longest move after a connection has closed. A server holds its clients equally long during an election. */
+/**
+ * The longest time that a move may take after its connection has closed. It equals the time for which a server keeps
+ * its clients connected during an election.
+ */
 const MOVE = 1 / 3;
 /** Every client gives a connection up when it has received nothing for this long (client-protocol 7.1). */
 const READ_TIMEOUT = 2 / 3;
@@ -14,7 +17,11 @@ const LEASE_MIN = 1 / 8;
 /** If less time than this is left for a move, waiting for a silent server to recover is the better chance. */
 const MOVE_MIN = 1 / 24;
 
-/** Decides when a session may leave its server, and by when it must have arrived. Times are monotonic milliseconds. */
+/**
+ * Tells `SessionMover` when a session may leave its server, and by when the session must have reached the next one
+ * (docs/internals/session-moves.md#no-lock-holder-outlives-its-session). The *lease* is the time for which a server has
+ * reported that the session cannot expire. Times are monotonic milliseconds.
+ */
 export class MoveDeadlines {
   /** The session is certain to exist until this time. It is 0 until a server has reported that the session can move. */
   leaseEndsMs = 0;
@@ -24,9 +31,11 @@ export class MoveDeadlines {
   timeoutMs = 0;
 
   /**
-   * Extends the lease after a server's notice. The lease counts from when the request or handshake was sent, and not
-   * from when the notice was read. A process that has been paused can find old notices in its socket, and would
+   * Extends the lease after a server has reported one. The lease counts from when the request or handshake was sent,
+   * and not from when the report was read. A process that has been paused can find old reports in its socket, and would
    * otherwise trust a session that has expired.
+   * @param requestMs when the oldest request without a reply was sent
+   * @param leaseMs the lease that the server has reported for that request, or 0 if it has reported none
    */
   leased(handshakeMs: number, requestMs: number, leaseMs: number): void {
     const byRequestMs = leaseMs > 0 ? requestMs + leaseMs : 0;
@@ -51,6 +60,7 @@ export class MoveDeadlines {
     return isPreviousOpen ? Math.max(endsMs, this.readTimeoutAtMs) : endsMs;
   }
 
+  /** Whether enough of the lease is left for a *planned* move, which leaves a server that is still replying. */
   allowsPlannedMove(nowMs: number): boolean {
     return this.leaseEndsMs - nowMs >= this.timeoutMs * LEASE_MIN;
   }

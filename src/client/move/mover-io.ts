@@ -3,13 +3,19 @@ import type { DialTarget } from "../machine/server-list.ts";
 import { FrameRelay } from "./frame-relay.ts";
 import type { ServerPreference } from "./return-schedule.ts";
 
-/** When the host logs in by SASL. The host is the code that drives the mover, in our client or in the proxy. */
+/**
+ * When the host logs in by SASL with its own credentials. The *host* is the code that performs the I/O of a
+ * `SessionMover`, in our client or in the proxy. The *application* is the program whose connection the mover relays.
+ */
 export type MoverLogin =
-  /** On every connection. The application has no login of its own. */
+  /** The host logs in on every connection. The application has no login of its own. */
   | { readonly kind: "lent" }
-  /** After a move. The application performs the very same login on the first connection. */
+  /** The host logs in after a move. The application performs the very same login on the first connection. */
   | { readonly kind: "repeated" }
-  /** After a move, if a server has accepted a login of the application that `matches` the host's credentials. */
+  /**
+   * The host logs in after a move, but only if a server has accepted a login of the application that `matches` the
+   * host's credentials.
+   */
   | { readonly kind: "matched"; matches(user: string, lastToken: Uint8Array): boolean };
 
 /** The options of a `SessionMover`. Sizes are in bytes. */
@@ -38,10 +44,16 @@ export interface MoverOptions {
 export interface MoverReady {
   /** Why the attempt on the server that was dialled last has failed. */
   readonly failed: LinkFailure | undefined;
-  /** Close the connection to the server, and ignore its later events. See `SessionMover.keepsPrevious` first. */
+  /**
+   * Close the connection to the server, and ignore its later events. If `SessionMover.keepsPrevious` is true, the
+   * connection that the session has left must stay open nevertheless.
+   */
   readonly hangsUp: boolean;
   readonly dial: DialTarget | undefined;
-  /** Probe these servers or `only` one of them, each on a connection of its own, with this deadline. */
+  /**
+   * Ask these servers, or `only` one of them, whether they would take the session. Each such *probe* has a connection
+   * of its own, which may be closed after `endsMs`.
+   */
   readonly probes:
     | {
         readonly servers: readonly DialTarget[];

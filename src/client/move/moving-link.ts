@@ -10,7 +10,9 @@ import { SessionMover } from "./session-mover.ts";
 const NEVER = Number.POSITIVE_INFINITY;
 
 export interface MovingLinkOptions extends MoverOptions {
-  /** `start` is called for each login. The caller closes what it returns, so that it can be shared. */
+  /**
+   * `start` is called for each SASL login. The link never closes what `start` returns, so several links can share it.
+   */
   readonly login?: (MoverLogin & { start(): ExternalLogin }) | undefined;
   /** Whether the application asks for a new session, which can be requested from several servers at once. */
   readonly isNewSession?: boolean | undefined;
@@ -34,8 +36,9 @@ export interface MovingLinkPorts<Link> extends Pick<ClientPorts, "clock" | "time
 }
 
 /**
- * A connection that outlasts its server. It drives a {@link SessionMover}, and looks like an ordinary link to the
- * client and to the proxy. `closed` is reported only if the session cannot move.
+ * A connection that outlasts its server. The {@link SessionMover} decides when the session moves to another server, and
+ * this class performs the mover's I/O. To our client and to the proxy it looks like an ordinary link, which reports
+ * `closed` only if the session cannot move.
  */
 export class MovingLink<Link extends ClientLink = ClientLink> implements ClientLink {
   readonly #options: MovingLinkOptions;
@@ -51,6 +54,7 @@ export class MovingLink<Link extends ClientLink = ClientLink> implements ClientL
   #isClosed = false;
   #isMoving = false;
   #isPerforming = false;
+  /** Whether the mover may have work that `#perform` has yet to do. */
   #isDue = false;
   /** Whether bytes bypass the mover, because the server offers no moves. */
   #isTransparent = false;
@@ -148,7 +152,8 @@ export class MovingLink<Link extends ClientLink = ClientLink> implements ClientL
     const handler = this.#handler;
     const { keepsPrevious } = this.#mover;
     if (failed !== undefined) handler.attemptFailed?.(failed);
-    // One input can complete a move and begin the next.
+    // One input can complete a move and begin the next. The connection that the completed move has left is closed then,
+    // although `keepsPrevious` is true again.
     if (!keepsPrevious || moved !== undefined) this.#closePrevious();
     if (keepsPrevious && this.#previous === undefined) [this.#previous, this.#link] = [this.#link, undefined];
     if (hangsUp) this.#hangUp();
@@ -200,9 +205,11 @@ export class MovingLink<Link extends ClientLink = ClientLink> implements ClientL
     const first = probed ?? hedged?.first ?? this.#ports.dial(server, handler);
     const link: ClientLink = (this.#link = hedged ?? first);
     this.#handler.using?.(server, first);
+    // The connection of a probe is open already, so the mover would get no `opened` from it.
     if (probed !== undefined) handler.opened();
   }
 
+  /** Opens a link that also asks other servers for the new session if `first` is slow to reply. */
   #hedge(first: DialTarget, handler: ClientLinkHandler): HedgedLink<Link> {
     const { timer } = this.#ports;
     const dial = this.#ports.dial.bind(this.#ports);

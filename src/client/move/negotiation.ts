@@ -16,14 +16,17 @@ import { ZXID_ZERO } from "../../protocol/zxid.ts";
 const EMPTY = new Uint8Array(0);
 
 /**
- * Offers session moves in an application's handshake, and removes the server's answer to that offer from the reply. It
- * also builds the handshake of each move (docs/internals/session-moves.md#negotiation).
+ * Handles the handshakes of a `SessionMover`. It marks the application's ConnectRequest, to ask the server whether the
+ * session can move. A server that supports moves adds an *offer* to its ConnectResponse, which this class removes
+ * before the application sees it. It also builds the handshake of each move
+ * (docs/internals/session-moves.md#negotiation).
  */
 export class Negotiation {
   /** The payload of the ConnectResponse for the application. */
   response: Uint8Array = EMPTY;
   /** What the application has asked for. */
   request: ConnectRequest | undefined;
+  /** Whether the first server has offered moves. */
   isOffered = false;
   /** The current server's limit for a request. */
   frameBytesMax = 0;
@@ -79,7 +82,11 @@ export class Negotiation {
     this.#firstRequest = isMarked ? encodeMoveHandshake(record, MoveIntent.negotiate, frame) : frame;
   }
 
-  /** Takes a server's first frame. @throws JuteError if it is not a ConnectResponse */
+  /**
+   * Takes a server's first frame. The result is "offered" if the server has taken the session and offers moves, "plain"
+   * if it has taken the session without that offer, and "rejected" if it has not taken the session.
+   * @throws JuteError if the frame is not a ConnectResponse
+   */
   replyReceived(frame: Uint8Array, isMove: boolean): "offered" | "plain" | "rejected" {
     const { record, hasReadOnly } = decodeConnectResponse(frame);
     this.pendingHandshakes--;
@@ -88,7 +95,8 @@ export class Negotiation {
     this.frameBytesMax = offer ?? this.frameBytesMax;
     if (isMove) {
       if (isRejected || !record.sessionId.equals(this.sessionId!)) return "rejected";
-      // The application relies on the timeout that it was told.
+      // The application relies on the timeout that the first server has granted, so the move cannot use a server that
+      // grants another one.
       return offer !== undefined && record.timeOut === this.timeoutMs ? "offered" : "plain";
     }
     const writer = new JuteWriter(64);

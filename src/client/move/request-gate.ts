@@ -3,7 +3,11 @@ import type { ConnectionTracker } from "./connection-tracker.ts";
 import type { FrameRelay } from "./frame-relay.ts";
 import type { RequestKind } from "./request-kind.ts";
 
-/** Holds the application's requests back, in order, until they may be sent. It shows the tracker those that pass. */
+/**
+ * Holds the application's requests back, in order, until `SessionMover` may send them. A request waits during a move,
+ * and while sending it behind the pending requests would make a move unsafe ({@link RequestKind}). The tracker records
+ * each request that is sent.
+ */
 export class RequestGate {
   /** The size of the held requests. */
   bytes = 0;
@@ -19,7 +23,7 @@ export class RequestGate {
   /** Returns true if the request is to be sent now, and holds it otherwise. While `isClosed`, only pings pass. */
   passes(frame: Uint8Array, isClosed: boolean, nowMs: number): boolean {
     const kind = this.#kindOf(frame);
-    // A ping overtakes held requests, so that they cannot cost the session its life.
+    // A ping overtakes the held requests, because the session could otherwise expire while they wait.
     const passes = kind === "ping" || (!isClosed && this.#held.length === 0 && this.#tracker.admits(kind));
     if (passes) this.#tracker.sent(frame, kind, nowMs);
     else this.hold(frame);

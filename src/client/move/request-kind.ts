@@ -4,8 +4,9 @@ import { byOpcode } from "../../protocol/operations/by-opcode.ts";
 import { PATH_AT, REQUEST_HEADER_BYTES } from "./watch-effects.ts";
 
 /**
- * What a pending request means for a move
- * (docs/internals/session-moves.md#a-read-never-sees-a-later-write-of-its-session):
+ * What a request without a reply means for a move of its session to another server. That server *replays* the missing
+ * replies from its *journal* of recent txns
+ * (docs/internals/session-moves.md#a-read-never-sees-a-later-write-of-its-session).
  * - `read` and `write`: the next server can replay the reply, even if a later write of the session has been committed.
  * - `barrier`: a read that the next server can only execute again. No write may be sent behind it, because the repeated
  *   read could then see that later write.
@@ -19,11 +20,16 @@ import { PATH_AT, REQUEST_HEADER_BYTES } from "./watch-effects.ts";
  */
 export type RequestKind = "read" | "write" | "barrier" | "auth" | "login" | "ping" | "blocking" | "pinning";
 
+/**
+ * A client reads these paths to discover ClickHouse Keeper's extensions. If the server offers those, the connection
+ * uses Keeper's variant of the protocol from then on, its *dialect*.
+ */
 export const KEEPER_DIALECT_PATHS: readonly string[] = ["/keeper/feature_flags", "/keeper/api_version"];
 /** Servers reject these from a client. */
 const INTERNAL: readonly number[] = [OpCode.check, OpCode.createSession, OpCode.deleteContainer];
 
 const kindOfOpcode = byOpcode(({ opcode, kind }): RequestKind => {
+  // A leader accepts a closeSession from any server, so the previous server could still commit one after a move.
   if (INTERNAL.includes(opcode) || opcode === OpCode.closeSession) return "pinning";
   if (opcode === OpCode.ping) return "ping";
   if (opcode === OpCode.sasl) return "login";

@@ -19,7 +19,11 @@ export interface ServerPreference {
   readonly rng: Rng;
 }
 
-/** Decides when a session that is not on a preferred server asks those to take it back. Times are monotonic ms. */
+/**
+ * Tells `SessionMover` when a session that is not on a preferred server tries to *return* to one
+ * (docs/internals/session-moves.md#the-return-to-a-preferred-server). In each *round*, the preferred servers are asked
+ * one at a time whether they would take the session. Such a question is a *probe*. Times are monotonic milliseconds.
+ */
 export class ReturnSchedule {
   nextDeadline = NEVER;
   /** The server that has accepted a probe, until the move to it has ended. */
@@ -27,6 +31,7 @@ export class ReturnSchedule {
   readonly #preference: ServerPreference;
   /** The servers that this round has yet to probe. Undefined between rounds. */
   #round: DialTarget[] | undefined;
+  /** The number of returns in a row that have ended on a server that is not preferred. */
   #failures = 0;
 
   constructor(preference: ServerPreference) {
@@ -46,14 +51,17 @@ export class ReturnSchedule {
     if (isPreferred) this.nextDeadline = NEVER;
   }
 
-  /** Ends the round. */
+  /** Ends the current round, and schedules the next one after a random pause. */
   pause(nowMs: number): void {
     const pauseMs = PAUSE_MS_MIN + this.#preference.rng.below(PAUSE_MS_MAX - PAUSE_MS_MIN);
     this.nextDeadline = nowMs + pauseMs * 2 ** Math.min(this.#failures, DOUBLINGS_MAX);
     this.#round = this.target = undefined;
   }
 
-  /** The session cannot move at this moment, for example until its next ping has renewed its lease. */
+  /**
+   * Begins a new round soon. It is for a session that cannot move at this moment, for example because too little of its
+   * lease is left until its next ping.
+   */
   postpone(nowMs: number): void {
     this.nextDeadline = nowMs + PROBE_MS / 4;
     this.#round = this.target = undefined;

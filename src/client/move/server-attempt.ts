@@ -8,7 +8,7 @@ import type { MoverOutput } from "./mover-io.ts";
 import { type Negotiation, saslFrame } from "./negotiation.ts";
 import type { SessionLogin } from "./session-login.ts";
 
-/** The parts of a mover that outlast its connections. */
+/** The parts of a `SessionMover` that all its attempts share. */
 export interface MovingSession {
   readonly negotiation: Negotiation;
   readonly tracker: ConnectionTracker;
@@ -16,7 +16,13 @@ export interface MovingSession {
   readonly output: MoverOutput;
 }
 
-/** What an input has changed. `stepped` means that the next phase has begun. */
+/**
+ * What an input has changed, or undefined if the attempt remains in its phase.
+ * - `stepped`: the next phase has begun.
+ * - `established`: the first connection is ready, and the application can have the reply to its handshake.
+ * - `expired`: the server of a move has reported that the session has expired.
+ * - `rejection`: why this server cannot be used. If `isFinal`, another attempt with it would fail in the same way.
+ */
 export type AttemptProgress =
   | "stepped"
   | "established"
@@ -26,12 +32,16 @@ export type AttemptProgress =
 
 const rejected = (rejection: string, isFinal = true): AttemptProgress => ({ rejection, isFinal });
 
-/** Offers the session to one server: the handshake, the host's login, and in a move the request for the replay. */
+/**
+ * One attempt of a `SessionMover` to put the session on one server. It sends the handshake, and has the mover's host
+ * log in by SASL if that is needed. In a move, it then asks the server for the *replay*: the replies and events that
+ * the previous server has not delivered (docs/internals/session-moves.md#a-move).
+ */
 export class ServerAttempt {
   phase: "dialling" | "open" | "handshaking" | "loggingIn" | "resuming" = "dialling";
   readonly #session: MovingSession;
   readonly #isMove: boolean;
-  /** The replies that are due to repeated auth packets. */
+  /** How many of the repeated auth packets have no reply yet. The application must not get those replies again. */
   #authReplies = 0;
 
   constructor(session: MovingSession, isMove: boolean) {
@@ -62,6 +72,7 @@ export class ServerAttempt {
   handshakeReplyReceived(frame: Uint8Array, { host }: DialTarget): AttemptProgress {
     const { negotiation, sasl, output } = this.#session;
     const outcome = negotiation.replyReceived(frame, this.#isMove);
+    // A rejection of the first handshake is passed on, because the application must learn that its session has expired.
     if (outcome === "rejected") return this.#isMove ? "expired" : "established";
     if (outcome === "plain" && this.#isMove) return rejected(declinedBecause(0));
     if (!sasl.isNeeded(this.#isMove)) return this.#loggedIn();

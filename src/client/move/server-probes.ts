@@ -28,8 +28,9 @@ interface Probe {
 }
 
 /**
- * Asks servers whether they would take a moving session. Unlike a handshake, a probe leaves the session where it is.
- * The handshake follows on the probe's connection, so that a load balancer cannot pass it to the silent server.
+ * Asks servers whether they would take a moving session, on behalf of `MovingLink`. Unlike a handshake, such a *probe*
+ * leaves the session where it is. The handshake of the move then uses the probe's connection, because a load balancer
+ * could pass a new connection to the very server that the session is leaving.
  */
 export class ServerProbes<Link extends ClientLink> {
   readonly #dial: (server: DialTarget, handler: ClientLinkHandler) => Link;

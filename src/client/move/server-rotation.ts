@@ -14,7 +14,10 @@ const LAST_SERVER_ROUNDS = 3;
 /** Fewer addresses than this may be load balancers, so each is tried again after a rejection. */
 export const SERVERS_MIN = 3;
 
-/** Rotates through the servers, for one move or for the start of a proxied connection. */
+/**
+ * Chooses the order in which servers are tried, for one move of a session or for the first connection of a proxied
+ * client. A *round* tries each server once.
+ */
 export class ServerRotation {
   readonly #servers: () => readonly DialTarget[];
   readonly #left: string;
@@ -39,10 +42,12 @@ export class ServerRotation {
 
   /**
    * Begins another round and returns the pause before it, or undefined if the move has failed.
-   * @param isPatient whether to go on for as long as any server is left
+   * @param isPatient whether to go on for as long as any server has not rejected the session. A move does so while its
+   *   previous connection is open.
    */
   nextRound(isPatient: boolean): number | undefined {
     const servers = this.#servers();
+    // An address is dropped after one rejection, or after two or three if it may be a load balancer's.
     this.#round = this.#ordered(servers).filter(
       (server) => this.#rejectionsBy(server) * servers.length < SERVERS_MIN,
     );
@@ -52,7 +57,7 @@ export class ServerRotation {
     return PAUSES_MS[this.#rounds++] ?? (isPatient ? PAUSES_MS.at(-1) : undefined);
   }
 
-  /** Another attempt with this server would fail in the same way. */
+  /** Records that this server has rejected the session, and that another attempt would fail in the same way. */
   rejectedBy(server: DialTarget): void {
     this.#rejections.push(targetKeyOf(server));
   }

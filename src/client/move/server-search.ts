@@ -13,7 +13,10 @@ const TIMEOUT_MS_MIN = 4_000;
 /** What follows a failed attempt: another one, a pause, or the connection loss that the application sees. */
 export type SearchStep = { dial: DialTarget } | { pauseMs: number } | { failure: LinkFailure };
 
-/** Looks for a server that takes the session. Times are monotonic milliseconds. */
+/**
+ * Tells `SessionMover` how long to wait for a server, and what to do when a server has not taken the session. Times are
+ * monotonic milliseconds.
+ */
 export interface ServerSearch {
   /** How long a server may take for the handshake, and again for the login. */
   readonly attemptMs: number;
@@ -51,6 +54,7 @@ export class FirstSearch implements ServerSearch {
 
   attemptFailed(server: DialTarget, failure: LinkFailure): SearchStep {
     if (failure.kind === "timeout") this.#timeouts++;
+    // The server may have granted a session before the attempt failed, but the application has not been told of it.
     this.#negotiation.restart();
     this.#rotation.rejectedBy(server);
     this.#rotation.nextRound(true);
@@ -71,6 +75,7 @@ export interface MoveStart {
 /** The search for a session's next server. */
 export class Move implements ServerSearch {
   readonly startedMs: number;
+  /** When the move is given up, and the application sees a connection loss. */
   endsMs: number;
   /** Whether the connection that the session has left is still open. */
   isPreviousOpen: boolean;
@@ -114,6 +119,10 @@ export class Move implements ServerSearch {
     return this.nextStep(nowMs);
   }
 
+  /**
+   * The connection that the session has left has closed. That close may be a warning that the session is about to
+   * expire, so the move must now end while the session is certain to exist (`MoveDeadlines.moveEndsMs`).
+   */
   previousLost(nowMs: number): void {
     this.isPreviousOpen = false;
     this.endsMs = Math.min(this.endsMs, this.#deadlines.moveEndsMs(nowMs, false));

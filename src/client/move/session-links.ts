@@ -11,7 +11,10 @@ import { MovingLink, type MovingLinkHandler, type MovingLinkOptions } from "./mo
  */
 const WATCH_BYTES_MAX = 32 * 1024 * 1024;
 
-/** Opens the links of our own client. Unless that is turned off, each of them moves the session if its server allows. */
+/**
+ * Opens the connections of our own client. With the option `movesSession`, each is a {@link MovingLink}, which
+ * continues the session on another server when its own fails.
+ */
 export class SessionLinks {
   readonly #machine: ClientMachine;
   readonly #ports: ClientPorts;
@@ -30,7 +33,7 @@ export class SessionLinks {
       server,
       servers: () => machine.targets,
       isNewSession: machine.session === undefined,
-      // The machine enforces its own limit on calls.
+      // The client's state machine limits the size of requests itself.
       requestBytesMax: 0x7fff_ffff,
       replyBytesMax,
       watchBytesMax: WATCH_BYTES_MAX,
@@ -39,7 +42,8 @@ export class SessionLinks {
       mayMove: () => machine.server !== undefined,
     };
     const using = (other: DialTarget): void => {
-      // A Kerberos login needs the name of the server that has replied to a hedged handshake.
+      // A new session may be requested from several servers at once (`HedgedLink`). The client is told which one has
+      // replied, because a Kerberos login needs that server's name.
       if (other !== server && machine.session === undefined) handler.moved?.(other, 0);
     };
     return new MovingLink(options, this.#ports, { ...handler, using });

@@ -3,7 +3,8 @@ import type { MoverLogin } from "./mover-io.ts";
 import { REQUEST_HEADER_BYTES, readerAt } from "./watch-effects.ts";
 
 /**
- * Decides whether the host may log in by SASL on behalf of a session.
+ * Decides whether the *host* of a `SessionMover`, which is our client or the proxy, may log in by SASL on behalf of a
+ * session.
  *
  * A SASL exchange cannot be replayed, so after a move the proxy logs in with its own credentials. It may do that only
  * for an application that has itself logged in as the same user. Otherwise any client could gain the proxy's identity
@@ -22,7 +23,10 @@ export class SessionLogin {
     this.#tracker = tracker;
   }
 
-  /** False from the first step of the application's login, until a server has accepted it and the host can repeat it. */
+  /**
+   * Whether a move would keep the session's identity. That is so if the application has not begun a login, or if a
+   * server has accepted its latest login and the host can repeat that login.
+   */
   get allowsMove(): boolean {
     return this.#login?.kind === "repeated" || this.#tracker.loginRequest === this.#matched?.request;
   }

@@ -24,7 +24,12 @@ import { REPLY_HEADER_BYTES, readerAt } from "./watch-effects.ts";
 
 const NEVER = Number.POSITIVE_INFINITY;
 
-/** `relaying` follows the frames, whereas `piping` only passes bytes, because the server does not offer moves. */
+/**
+ * - `searching`: no server has the connection yet, at its start or during a move.
+ * - `relaying`: the frames pass between the application and the server, and are recorded for a move.
+ * - `piping`: the bytes pass unread, because the server does not offer moves.
+ * - `ended`: the application must see a connection loss.
+ */
 type Phase = "searching" | "relaying" | "piping" | "ended";
 
 /**
@@ -36,7 +41,8 @@ type Phase = "searching" | "relaying" | "piping" | "ended";
  * previous one has not delivered. If no server can do so in time (`MoveDeadlines`), the application sees an ordinary
  * connection loss. It gets only frames that a server has sent, so its own timeout keeps its meaning.
  *
- * The mover performs no I/O: each input is given the time, and {@link takeReady} returns the work to do.
+ * The mover performs no I/O: each input is given the time, and {@link takeReady} returns the work to do. Its *host*,
+ * `MovingLink`, does that work for our client and for the proxy.
  */
 export class SessionMover {
   readonly #options: MoverOptions;
@@ -95,6 +101,10 @@ export class SessionMover {
     return this.#phase === "piping";
   }
 
+  /**
+   * Whether the session could move now. That needs a *lease*: a server's report of how long the session is certain to
+   * exist.
+   */
   get isMovable(): boolean {
     return this.#phase === "relaying" && this.#deadlines.leaseEndsMs > 0 && this.#canMove;
   }
@@ -109,7 +119,7 @@ export class SessionMover {
     return this.#move?.isPreviousOpen === true;
   }
 
-  /** Whether the replies to probes are still of use. */
+  /** Whether the mover waits for replies to *probes*, which ask other servers whether they would take the session. */
   get isProbing(): boolean {
     return this.#phase === "relaying" && (this.#silence.isProbing || this.#return?.isProbing === true);
   }
@@ -136,9 +146,9 @@ export class SessionMover {
   /** Takes the time of an input. Returns false if the connection has ended. */
   #advance(nowMs: number): boolean {
     this.#nowMs = nowMs;
-    // After its read timeout, a proxied application may have reconnected elsewhere without our noticing. If that server
-    // writes no move record, nothing would stop this connection from taking the session back and sending its old writes
-    // late. So this connection must not move any more.
+    // After its read timeout, a proxied application may have reconnected elsewhere without our noticing. A Menagerie
+    // server normally records that in a txn, which makes all servers decline a move of this connection, but Apache does
+    // not. This connection could then take the session back and send its old writes late, so it must not move any more.
     if (this.#options.isProxied === true && nowMs >= this.#deadlines.readTimeoutAtMs) {
       if (this.#move !== undefined) this.#end(this.#move.failure());
       else if (!this.#tracker.isPinned) this.#tracker.pin();
@@ -176,7 +186,10 @@ export class SessionMover {
     return false;
   };
 
-  /** Begins a planned move if it is due, or else sends the held requests that may go now. */
+  /**
+   * Begins a planned move if it is due, and cancels one that has become impossible. Without a planned move, it sends
+   * the held requests that may go now.
+   */
   #proceed(): void {
     if (this.#phase !== "relaying") return;
     if (
@@ -196,7 +209,9 @@ export class SessionMover {
   // The return to a preferred server
 
   /**
-   * Probes the next preferred server. A return is optional, so it is not tried while a server might decline the move.
+   * Probes the next preferred server. A return to that server is optional, so it is put off while the current server is
+   * silent, while a server might decline the move because of too many watches, and while too little of the lease is
+   * left.
    */
   #probePreferred(schedule: ReturnSchedule): void {
     const nowMs = this.#nowMs;
@@ -210,6 +225,7 @@ export class SessionMover {
   }
 
   #returnAccepted(server: DialTarget, journalStart: Zxid): boolean {
+    // The server cannot replay what the session has missed if its journal of txns begins after that point.
     if (journalStart > this.#tracker.position || !this.#return!.probeAccepted(server)) return false;
     this.#plannedMs ??= this.#nowMs;
     this.#proceed();
@@ -218,12 +234,15 @@ export class SessionMover {
 
   // A silent server
 
-  /** The host is not reading from the server, so its silence means nothing. */
+  /** The host has stopped reading from the server, so this time must not count as silence of the server. */
   readingPaused(nowMs: number): void {
     this.#silence.received(nowMs);
   }
 
-  /** A server can replay from `journalStart`. Returns whether the session may move there. */
+  /**
+   * A server has accepted a probe, and can replay the txns after `journalStart`. Returns whether the session may move
+   * there.
+   */
   probeAccepted(server: DialTarget, journalStart: Zxid, nowMs: number): boolean {
     if (!this.#advance(nowMs) || !this.isProbing) return false;
     if (this.#silence.isProbing) return this.#silence.probeAccepted(server, journalStart, nowMs);
@@ -251,7 +270,7 @@ export class SessionMover {
     if (this.#advance(nowMs)) this.#attempt?.opened(nowMs);
   }
 
-  /** The reply to a hedged handshake comes from this server. */
+  /** A new session was requested from several servers at once (`HedgedLink`), and this one has replied. */
   redirected(server: DialTarget): void {
     this.#server = server;
   }
@@ -284,7 +303,8 @@ export class SessionMover {
   readonly #reply = (frame: Uint8Array): boolean => {
     const attempt = this.#attempt;
     const xid = intAt(frame, 0);
-    // A ConnectResponse begins with the protocol version, 0.
+    // A server can decline a move with a notice in place of the ConnectResponse. The two cannot be confused, because a
+    // ConnectResponse has the protocol version, 0, where a notice has its xid.
     if (attempt?.phase === "handshaking" && (this.#move === undefined || xid !== MOVE_XID)) {
       this.#progressed(attempt.handshakeReplyReceived(frame, this.#server));
       this.#deadlines.timeoutMs = this.#negotiation.timeoutMs;
@@ -313,6 +333,10 @@ export class SessionMover {
       this.#attemptFailed({ kind: "rejected", message: progress.rejection }, progress.isFinal);
   }
 
+  /**
+   * Gives the application the reply to its handshake. If the server offers no moves, the bytes that are buffered in
+   * either direction are passed on too, because no frame is read from now on.
+   */
   #established(): void {
     const { requests, replies } = this.#output;
     replies.addFrame(this.#negotiation.response);
@@ -358,6 +382,7 @@ export class SessionMover {
     }
   }
 
+  /** Completes a move after the replay, and sends the requests again that the replay has not answered. */
   #resumed(): void {
     this.#output.moved = { server: this.#server, pauseMs: this.#nowMs - this.#move!.startedMs };
     this.#endSearch("relaying");
@@ -387,6 +412,7 @@ export class SessionMover {
 
   // The search for a server
 
+  /** Begins a move. `ready` has the servers that have accepted a probe, which are tried first. */
   #begin(cause: LinkFailure, isPreviousOpen: boolean, ready?: readonly DialTarget[]): void {
     if (!this.#tracker.countMove()) {
       this.#end(cause);
@@ -408,6 +434,7 @@ export class SessionMover {
     this.#take(this.#move === undefined || this.#tracker.canMove ? step : { failure: this.#move.failure() });
   }
 
+  /** Closes the current connection to a server, and then dials the next server, pauses or gives up, as `step` says. */
   #take(step: SearchStep): void {
     this.#output.hangUp();
     this.#attempt = this.#plannedMs = undefined;

@@ -8,7 +8,10 @@ import { SERVERS_MIN } from "./server-rotation.ts";
 const NEVER = Number.POSITIVE_INFINITY;
 /** A server that owes a reply counts as silent once it has sent nothing for this long. */
 const SILENCE_MS_MAX = 2_000;
-/** When time is short, a shorter silence counts too, but none below this fraction of the session's timeout. */
+/**
+ * When the application is about to time out or the session's lease is about to end, a shorter silence counts too, but
+ * none below this fraction of the session's timeout.
+ */
 const SILENCE_MIN = 1 / 8;
 const MISSED_HEARTBEATS = 2;
 /**
@@ -22,18 +25,18 @@ const PROBE = 1 / 3;
 export const LEAVING_WATCH_BYTES_MAX = 1024 * 1024;
 
 /**
- * Decides when a session leaves a server that sends nothing
- * (docs/internals/session-moves.md#a-stall-costs-no-more-than-without-moves). It first probes the other servers, and
- * leaves only for one that has accepted a probe.
+ * Tells `SessionMover` when to leave a server that sends nothing
+ * (docs/internals/session-moves.md#a-stall-costs-no-more-than-without-moves). It first asks the other servers whether
+ * they would take the session, and leaves only for one that has accepted such a *probe*.
  *
  * A slow disk causes no move, because its server still sends heartbeats. Nor should an election, during which no member
- * replies to a probe. When the first one does, the session waits for a grace period, in which its own server can resume
- * too. Times are monotonic milliseconds.
+ * replies to a probe. When the first member does reply, the session waits for a grace period, in which its own server
+ * can resume too. Times are monotonic milliseconds.
  */
 export class SilenceDetector {
   /** When the server last sent anything. */
   receivedMs = 0;
-  /** The interval that the server has announced. Earlier versions send no heartbeats. */
+  /** The interval between the server's heartbeats, as it has announced it. Earlier releases send no heartbeats. */
   heartbeatMs = NEVER;
   /** The servers that have accepted a probe during this silence, by key. */
   readonly #ready = new Set<string>();
@@ -80,6 +83,7 @@ export class SilenceDetector {
       sinceMs + SILENCE_MS_MAX,
       Math.max(this.#deadlines.leaveByMs, sinceMs + this.#silenceMsMin),
     );
+    // Probes begin one grace period before the server counts as silent, so that the session can leave at that moment.
     const atMs = Math.max(silentAtMs - this.#graceMs, this.#probedMs + this.#graceMs / 2);
     return this.#deadlines.allowsLeavingSilent(atMs, false) ? atMs : NEVER;
   }
@@ -88,7 +92,8 @@ export class SilenceDetector {
   tick(current: DialTarget, all: readonly DialTarget[], nowMs: number): DialTarget[] | MoverReady["probes"] {
     const { isQuiet, watchBytes } = this.#tracker;
     // The move can make the silent server close the previous connection: if the new handshake reaches that same server,
-    // or if the leader rejects a pending write from it. Such a move must fit into the lease.
+    // or if the leader rejects a pending write from it. Such a move must end within the *lease*, the time for which the
+    // session is certain to exist.
     const servers = all.filter((server) =>
       this.#deadlines.allowsLeavingSilent(nowMs, !isQuiet || targetKeyOf(server) === targetKeyOf(current)),
     );
@@ -103,7 +108,10 @@ export class SilenceDetector {
     return ready.length > 0 ? ready : { servers, only, endsMs: nowMs + this.#deadlines.timeoutMs * PROBE };
   }
 
-  /** Returns whether a server that can replay from `journalStart` is of use. */
+  /**
+   * Records that a server has accepted a probe. Returns false if its journal of txns begins too late to replay what
+   * this session has missed.
+   */
   probeAccepted(server: DialTarget, journalStart: Zxid, nowMs: number): boolean {
     if (journalStart > this.#tracker.position) return false;
     if (this.#ready.size === 0) this.#leaveAtMs = nowMs + this.#graceMs;

@@ -14,6 +14,7 @@ import { createOwned } from "./owned-znode.ts";
 
 /** Defines how the contenders below a znode are named and which of them block each other. */
 export interface ContentionRules {
+  /** Whose names the znodes have, Curator's or kazoo's, so that those libraries can take part in the same queue. */
   readonly layout: Layout;
   /** The part of a name between the GUID and the sequence number, such as `lock-` or `__rlock__`. */
   readonly marker: string;
@@ -38,7 +39,10 @@ export function contenderPrefix(layout: Layout, marker: string): string {
 /** Our znode has vanished from the queue: the session expired, or somebody deleted it. */
 const LOST = Symbol("lost");
 
-/** A queue of ephemeral sequential znodes, on which locks, read/write locks and elections are built. */
+/**
+ * A queue of ephemeral sequential znodes below one parent, on which locks, read/write locks and elections are built.
+ * Each znode is a *contender*, and a `place` is the znode of the caller.
+ */
 export class Contention {
   readonly #client: Client;
   readonly #base: string;
@@ -64,6 +68,7 @@ export class Contention {
 
   /** Joins the queue. If another contender blocks us, leaves again and resolves with undefined. */
   async tryAcquire(deadline: Deadline): Promise<OwnedZnode | undefined> {
+    // A znode that an earlier call of this client is still deleting would make a free lock look taken.
     const cleanups = pendingCleanups(this.#client, this.#base);
     if (cleanups !== undefined) await deadline.until(cleanups);
     return this.#contend(deadline, async (place, listed) => {
@@ -141,7 +146,7 @@ export class Contention {
     }
   }
 
-  /** Resolves with the names of all contenders in queue order. */
+  /** Resolves with the names of all contenders in queue order. `wakeup` is notified when that list changes. */
   async contenders(deadline: Deadline, wakeup?: Wakeup): Promise<string[]> {
     const list = () =>
       this.#client.children(this.#base, { watch: wakeup?.at(this.#base), ...deadline.options });

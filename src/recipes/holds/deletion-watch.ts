@@ -8,7 +8,11 @@ const START_DELAY_MS = 10;
 
 type Loss = "deleted" | "suspended";
 
-/** Reports that a znode was deleted, or replaced by another with the same name, even before the watch started. */
+/**
+ * Tells a `Hold`, such as an acquired lock, that its znode was deleted or replaced by another with the same name, even
+ * if that happened before the watch started. Without it, the holder would go on working after the next contender has
+ * got the lock.
+ */
 export class DeletionWatch {
   readonly #client: Client;
   readonly #znode: OwnedZnode;
@@ -19,7 +23,10 @@ export class DeletionWatch {
    * The watch waits for the reply, which normally stops it, and so neither reads the znode nor reports a loss.
    */
   ownDeletion: Promise<unknown> | undefined;
-  /** Whether the last read found the znode, and no event has arrived since. */
+  /**
+   * Whether the last read found the znode, and no event has arrived since. A release can then delete the znode without
+   * checking first that the path still leads to it.
+   */
   isConfirmed = false;
   #state: "waiting" | "watching" | "stopped" = "waiting";
 
@@ -28,7 +35,7 @@ export class DeletionWatch {
     this.#znode = znode;
     this.#onLost = onLost;
     this.#timer = setTimeout(() => this.start(), START_DELAY_MS);
-    // A fake timer may be a number.
+    // The fake timers of a test may be numbers, which have no `unref`.
     this.#timer.unref?.();
   }
 
@@ -60,7 +67,7 @@ export class DeletionWatch {
 
   async #loss(event: WatchEvent | undefined): Promise<Loss | undefined> {
     const { path, stat } = this.#znode;
-    // `exists` would leave a watch on a name that is never created again.
+    // The read uses `get`, because `exists` would leave a watch on a name that is never created again.
     const options = { watch: this.#check, deadlineMs: Number.POSITIVE_INFINITY };
     if (this.ownDeletion !== undefined) await this.ownDeletion;
     try {

@@ -2,6 +2,7 @@ import { MisuseError } from "../../client/index.ts";
 import type { Layout } from "../shared/argument-schemas.ts";
 import { type ContentionRules, nextLower } from "./contention.ts";
 
+/** The ends of the names that kazoo (`__lock__`) and Curator (`lock-`) give to the contenders for a lock. */
 const LOCK_NAME = /(?:__lock__|lock-)-?\d{10}$/;
 const LATCH_NAME = /latch-\d{10}$/;
 
@@ -16,8 +17,9 @@ export function exclusiveRules(layout: Layout): ContentionRules {
 }
 
 /**
- * Returns the rules of one candidate in an election. A latch has names of its own, and the other candidates have those
- * of a lock. All kinds wait in one queue, so that a path never has a leader of each kind.
+ * Returns the rules of one candidate in an election. The znodes of a `LeaderLatch` have names of their own, whereas all
+ * other candidates use the names of a lock. Both kinds wait in one queue, because a path could otherwise have two
+ * leaders, one of each kind.
  * @param onMixture called once if the queue has both kinds
  */
 export function electionRules(kind: Layout | "latch", onMixture: (error: Error) => void): ContentionRules {

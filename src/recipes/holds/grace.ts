@@ -1,3 +1,6 @@
+// A *hold* is an acquired lock or leadership (`hold.ts`). With `onSuspended: "stop"`, it ends when its connection
+// closes. That is safe because of the server's *lease*: a server that is cut off from the quorum closes a connection
+// before its session can expire. This file implements "grace", with which a hold survives a quick reconnect.
 import { type CallOptions, type Client, KeeperError, op } from "../../client/index.ts";
 import { parentOf } from "../../protocol/path.ts";
 import type { Deadline } from "../shared/deadline.ts";
@@ -62,6 +65,7 @@ export class Grace {
     this.#firstWriteByMs = this.#nowMs + this.#timeoutMs * FIRST_WRITE;
   }
 
+  /** Adds a hold to the `Grace` of its client, which is created for the first one. */
   static join(member: GraceMember): Grace {
     const { client } = member;
     const grace = byConnection.get(client.connectionKey) ?? new Grace(client);
@@ -78,7 +82,8 @@ export class Grace {
 
   /**
    * Records a disconnection. The server's lease protects a holder only by closing its connection, so the two exceptions
-   * that rely on the lease end here. From now on, only a committed write keeps the holds.
+   * that rely on the lease end here: the wait for the first write, and a rejected renewal. From now on, only a
+   * committed write keeps the holds.
    */
   disconnected(): void {
     this.#firstWriteByMs = this.#deniedMs = Number.NEGATIVE_INFINITY;
@@ -97,6 +102,7 @@ export class Grace {
     return this.#client.shortestTimeoutMs;
   }
 
+  /** When the last write that has succeeded was sent. No leader expires the session within one timeout from then. */
   get #confirmedMs(): number {
     return Math.max(this.#client.confirmedMs, this.#renewedMs);
   }
@@ -107,7 +113,8 @@ export class Grace {
 
   #endsMs(isConnected: boolean): number {
     if (!isConnected) return this.#confirmedMs + this.#timeoutMs * DISCONNECTED;
-    // A rule that blocks writes must not end the hold. The server's lease protects it then, as it does with "stop".
+    // An access rule that rejects the renewals must not end the hold. The server's lease protects the hold then, as it
+    // does with "stop".
     if (this.#deniedMs > this.#confirmedMs) return Number.POSITIVE_INFINITY;
     return Math.max(this.#confirmedMs + this.#timeoutMs * CONNECTED, this.#firstWriteByMs);
   }
@@ -128,7 +135,7 @@ export class Grace {
     const nowMs = this.#nowMs;
     if (this.#renewAtMs <= nowMs) void this.#renew(member, nowMs);
     const times = [this.#renewAtMs, this.#endsMs(false), this.#endsMs(true)].filter((atMs) => atMs > nowMs);
-    // A limit may have passed since the members were probed.
+    // A limit may have passed since the holds were last checked. The next tick must then come at once, to end them.
     const isOverdue = !this.covers(this.#client.state === "connected");
     const delayMs = isOverdue ? 1 : Math.min(...times) - nowMs;
     this.#cancelTick = this.#client.ports.timer.after(Math.ceil(delayMs), () => this.#tick());

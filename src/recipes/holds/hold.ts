@@ -23,6 +23,7 @@ export const HOLD = options({
 /** Options that control how a {@link Hold} reacts to a broken connection. */
 export interface HoldOptions extends OptionsOf<typeof HOLD> {}
 
+/** The states of the client in which a hold may be lost, each with the reason that the holder is given. */
 const LOSSES: Partial<Record<ClientState, LossReason>> = {
   suspended: "suspended",
   expired: "expired",
@@ -55,6 +56,7 @@ export class Hold implements AsyncDisposable {
   readonly #options: HoldOptions;
   readonly #removeListener: () => void;
   readonly #deletion: DeletionWatch;
+  /** Set while the policy is "grace". `shared` decides for all holds of the session how long they may continue. */
   #grace: { readonly shared: Grace; readonly member: GraceMember } | undefined;
   /** @internal Called before the last release gives up the znode. */
   onReleased: () => void = () => {};
@@ -87,8 +89,8 @@ export class Hold implements AsyncDisposable {
    * release aborts it only in a `LeaderLatch`.
    */
   get signal(): AbortSignal {
-    // Node.js is slow to create an AbortSignal, and many holders never read it. Together with the early list in
-    // contention.ts, this saves about a fifth of the CPU time of a lock.
+    // Node.js is slow to create an AbortSignal, and many holders never read it. Together with `#listEarly` in
+    // contention.ts, creating the signal on demand saves about a fifth of the CPU time of a lock.
     this.#signal ??= selfCheckingSignal(this.#controller.signal, () => this.#probe());
     return this.#signal;
   }
@@ -118,7 +120,10 @@ export class Hold implements AsyncDisposable {
     return this.#sharing.count === 0;
   }
 
-  /** @internal Returns a new hold on the same znode, which is deleted once both are released. */
+  /**
+   * @internal Returns a new hold on the same znode, which is deleted once both holds are released. A lock uses it if a
+   * broken connection has ended a hold whose znode has survived.
+   */
   renew(): Hold {
     const hold = new Hold(this.#client, this.znode, this.#options, this.fencingToken);
     hold.#sharing = this.#sharing;
@@ -148,6 +153,8 @@ export class Hold implements AsyncDisposable {
       this.#depth--;
       return;
     }
+    // If the znode's name can be reused, another client may have created it again. The deletion checks for that first,
+    // unless the watch shows that the znode is still ours.
     const isWatched = this.#deletion.isConfirmed && this.#loss === undefined;
     if (this.#end() && !this.isDeleted) this.#released = releaseOwned(this.#client, this.znode, isWatched);
     await this.#released;
@@ -205,7 +212,7 @@ export class Hold implements AsyncDisposable {
     return this.release();
   }
 
-  /** @internal */
+  /** @internal Marks the hold as lost and aborts its signal, unless the hold has been released. */
   lose(reason: LossReason): void {
     if (this.#depth > 0) this.abort(reason);
   }
@@ -249,6 +256,7 @@ export class Hold implements AsyncDisposable {
 
   #stateChanged(state: ClientState): void {
     const reason = LOSSES[state];
+    // Without a connection, the watch would not report a deletion.
     if (reason !== undefined) this.#deletion.isConfirmed = false;
     if (reason === "suspended") this.#grace?.shared.disconnected();
     if (reason !== undefined && reason !== "suspended") this.lose(reason);

@@ -66,7 +66,7 @@ export class GroupMember implements AsyncDisposable {
       if (this.#isMember) await this.#node[OPEN](deadline);
       await this.#cache.start(deadline.options);
     } catch (error) {
-      // A second start must not undo the first.
+      // A second call of `start` fails with a MisuseError, and must not undo the first.
       if (error instanceof MisuseError) throw error;
       const isUndone = this.#node[RESET]();
       throw !isUndone && error instanceof ZooKeeperError ? error.withOutcome("unknown") : error;

@@ -8,9 +8,11 @@ import { type MaintainedZnodeOptions, PathOwner, type ZnodeUser } from "./path-o
 import { WantedData } from "./wanted-data.ts";
 
 /**
- * One `PersistentNode`'s handle on the {@link PathOwner} of its path. A *run* is the background work of one start: it
- * joins the owner, has the znode created again whenever it disappears, and leaves the owner when it is stopped.
- * {@link ZnodeUser} describes the public fields.
+ * Does the background work of one `PersistentNode`. Several such objects of a client can maintain the same path, so
+ * each is only a *handle* on the path's {@link PathOwner}, which creates and deletes the znode for all of them.
+ *
+ * A *run* is the background work of one start: it joins the owner, has the znode created again whenever it disappears,
+ * and leaves the owner when it is stopped. {@link ZnodeUser} describes the public fields.
  */
 export class MaintainedZnode implements ZnodeUser {
   readonly lifecycle: Lifecycle;
@@ -63,6 +65,7 @@ export class MaintainedZnode implements ZnodeUser {
     return this.options.hasData && !(this.isDataInitial && this.outlastsClose);
   }
 
+  /** The znode, while it is known to exist and this handle either maintains it or has left it in place. */
   get #znode(): KnownZnode | undefined {
     return this.hasExisted && (this.isRunning || this.outlastsClose) ? this.#run!.owner.znode : undefined;
   }
@@ -106,10 +109,12 @@ export class MaintainedZnode implements ZnodeUser {
       stopWatching();
       if (owner.leave(this)) {
         this.#leftover = owner;
-        // If the work fails after a successful start, a persistent znode stays, because only `close` may delete it. An
-        // error of the removal is reported here unless `close` has caused it, which rejects with that error itself.
+        // This handle was the owner's last user, so it removes the znode. But if the work fails after a successful
+        // start, a persistent znode stays, because only `close` may delete it. An error of the removal is reported here
+        // unless `close` has asked for the removal, because `close` rejects with that error itself.
         const { state } = lifecycle;
-        // If the loop above has thrown by itself, the lifecycle is not yet `failed`, but the signal is not aborted.
+        // If the loop above has thrown an error of its own, the lifecycle is not yet `failed`. That case is recognised
+        // by the signal, which nobody has aborted.
         const hasFailed = state === "failed" || !signal.aborted;
         if (!hasFailed || !this.hasExisted || options.mode === "ephemeral")
           this.remove().catch((error) => state === "closed" || lifecycle.report(error));
@@ -117,6 +122,10 @@ export class MaintainedZnode implements ZnodeUser {
     }
   }
 
+  /**
+   * Writes new data. A rejected update may still have reached the znode. For an ephemeral znode, the run is then woken
+   * to restore the previous data. A persistent znode is not restored, because other processes may write to it.
+   */
   async setData(data: Data, deadline: Deadline): Promise<void> {
     try {
       await this.data.update(data, (newest) => this.#write(newest, deadline));

@@ -31,7 +31,10 @@ export interface MaintainedZnodeOptions {
   readonly onClose: "delete" | "leave";
 }
 
-/** One object that maintains the znode. The owner keeps the writable fields up to date. */
+/**
+ * One object that maintains the znode, which in practice is a `MaintainedZnode`. Its *run* is its background work since
+ * its latest start. The {@link PathOwner} keeps the writable fields up to date.
+ */
 export interface ZnodeUser {
   readonly lifecycle: Lifecycle;
   readonly options: MaintainedZnodeOptions;
@@ -49,7 +52,10 @@ export interface ZnodeUser {
   readonly isDataInitial: boolean;
   /** Whether the znode has existed at any time during this user's current run. */
   hasExisted: boolean;
-  /** Whether the start may have replaced a znode or its data, or created a znode that it cannot delete. */
+  /**
+   * Whether the start may have replaced a znode or its data, or created a znode that it cannot delete. If such a start
+   * fails, its error has the outcome "unknown".
+   */
   isIrreversible: boolean;
   /** The czxid of the first znode of another session that this run has found. */
   firstForeignZxid: Zxid | undefined;
@@ -93,14 +99,14 @@ export class PathOwner {
   readonly #client: Client;
   readonly #path: string;
   readonly #mode: Mode;
-  /** Oldest first. */
+  /** The users in the order in which they have joined. */
   readonly #users: ZnodeUser[] = [];
   /** The users whose data the znode may lack. */
   readonly #unwritten = new Set<ZnodeUser>();
   #state: OwnerState = "absent";
   /** The last znode that was ours. */
   #last: KnownZnode | undefined;
-  /** A create that may have been applied, until its znode has been read. */
+  /** The data of a create that may have been applied. It is kept until the znode has been read. */
   #created: { readonly data: Data } | undefined;
   #removal: Promise<void> | undefined;
 
@@ -141,7 +147,10 @@ export class PathOwner {
     if (znode !== undefined && znode === this.znode) this.#enter("absent");
   }
 
-  /** Creates the znode if needed and watches it. Ends without a znode if another session owns the path. */
+  /**
+   * Creates the znode if needed, and watches it. If another session owns the path and its znode may not be replaced,
+   * this method only watches that znode.
+   */
   ensure(user: ZnodeUser, deadline: Deadline): Promise<void> {
     // The steps for one path run one at a time. Otherwise the removal by an earlier owner could delete the znode after
     // this owner has adopted it.
@@ -159,7 +168,10 @@ export class PathOwner {
     });
   }
 
-  /** Removes a user. Returns whether it was the last one, and leaves something to {@link remove}. */
+  /**
+   * Removes a user. Returns true if it was the last one and a znode may have to be deleted. The caller must then call
+   * {@link remove}.
+   */
   leave(user: ZnodeUser): boolean {
     const users = this.#users;
     invariant(users.includes(user), "a handle leaves once");
@@ -302,6 +314,7 @@ export class PathOwner {
     return !this.#unwritten.has(user);
   }
 
+  /** Records that `data` was sent. If the user has changed its data meanwhile, another write is due. */
   #noteSent(user: ZnodeUser, data: Data): void {
     if (data === user.data.newest) this.#unwritten.delete(user);
     else this.#unwritten.add(user);

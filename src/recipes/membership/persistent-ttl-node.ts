@@ -68,10 +68,13 @@ export class PersistentTtlNode implements AsyncDisposable {
   #created: { stat?: Stat | null } | undefined;
   /** Whether `close` has asked for a removal that has not succeeded yet. Undefined before `close`. */
   #isRemovalDue: boolean | undefined;
+  /** Whether the start may have overwritten the data of an existing container, which a failed start cannot undo. */
   #mayHaveReplacedData = false;
   /** Whether the last read of the container has succeeded. */
   #isWatched = false;
+  /** Whether the next refresh must write the data, as it must after a start and after `touch` was created. */
   #needsData = true;
+  /** Whether the warning has been given that another process refreshes the same znode. */
   #isTwinReported = false;
 
   constructor(client: Client, path: string, options: PersistentTtlNodeOptions) {
@@ -167,6 +170,10 @@ export class PersistentTtlNode implements AsyncDisposable {
     }
   }
 
+  /**
+   * Restarts the TTL by writing to the `touch` child, and creates the znodes if they are missing. It also watches the
+   * container with `changed`, so that a deletion is repaired before the next refresh is due.
+   */
   async #refresh(changed: Wakeup, deadline: Deadline): Promise<void> {
     const client = this.#client;
     const { path } = this;
@@ -216,6 +223,10 @@ export class PersistentTtlNode implements AsyncDisposable {
       .catch(ignoreCode("NODEEXISTS", "NONODE"));
   }
 
+  /**
+   * Deletes the container after `close` or a failed start. An object that has been started deletes only a container
+   * that it has refreshed or created, because a later one with the same path may belong to another process.
+   */
   async #remove(): Promise<void> {
     const client = this.#client;
     const { path } = this;

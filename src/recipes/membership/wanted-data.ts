@@ -4,11 +4,15 @@ import { itemBytes } from "../queues/queue-layout.ts";
 import { outcomeOf } from "../shared/retry.ts";
 
 /**
- * The data that a program wants in its znode. Updates can overlap or be rejected, and the znode can be created again at
- * any time. Every write therefore sends the data of the newest update that has not been rejected.
+ * The data that a program wants in the znode of its `PersistentNode`. An *update* is one call of `setData`. Updates can
+ * overlap or be rejected, and the znode can be created again at any time. Every write therefore sends the data of the
+ * newest update that has not been rejected.
  */
 export class WantedData {
-  /** The data of rejected updates that may have reached the znode, until an undo or a later update replaces it. */
+  /**
+   * The data of rejected updates that may nevertheless have reached the znode. It is kept so that `PathOwner` can
+   * recognise it there, and restore the wanted data.
+   */
   rejected: Data[] = [];
   /** The confirmed data, followed by that of the pending updates. */
   readonly #versions: { readonly data: Data; isSentByOther?: boolean }[];
@@ -22,8 +26,9 @@ export class WantedData {
   }
 
   /**
-   * Returns the newest data for a write. If `sender` is not the update that this data belongs to, the data may reach
-   * the znode even if that update fails. Its error then gets the outcome "unknown".
+   * Returns the newest data, which the caller is about to write. `sender` is the update that makes this write, if any.
+   * If the data belongs to another update, it may reach the znode even if that other update fails, so the error of that
+   * update gets the outcome "unknown".
    */
   toSend(sender?: object): Data {
     const newest = this.#versions.at(-1)!;
@@ -31,7 +36,7 @@ export class WantedData {
     return newest.data;
   }
 
-  /** Returns a test for the data that the program may have written by now. */
+  /** Returns a function that says whether data found in the znode may have been written by this program. */
   recogniser(): (found: Data) => boolean {
     const own = [...this.#versions.map(({ data }) => data), ...this.rejected];
     return (found) => includesData(own, found);
