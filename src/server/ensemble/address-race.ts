@@ -3,6 +3,7 @@ import type { SourceAddresses } from "./source-addresses.ts";
 
 export interface DialOptions {
   readonly network: Network;
+  /** Provides an address to try if those of a host name fail. */
   readonly sources?: SourceAddresses | undefined;
   readonly timer: Timer;
   /** `cnxTimeout`: how long one address may take to connect. */
@@ -24,9 +25,9 @@ export interface AddressRaceOptions extends DialOptions {
 const HEAD_START_MS = 250;
 
 /**
- * Dials the addresses of one server until one connects. The dials are staggered, so that a dead address causes little
- * delay and there is usually only one connection. Addresses are often aliases, and a server that is dialed twice logs a
- * warning about the unused connection.
+ * Dials the election addresses of one server for `ElectionPeer`, until one connects. The dials are staggered, so that a
+ * dead address causes little delay and there is usually only one connection. Addresses are often aliases, and a server
+ * that is dialed twice logs a warning about the unused connection.
  */
 export class AddressRace {
   readonly #options: AddressRaceOptions;

@@ -1,3 +1,6 @@
+// Members tell each other their client ports, so that tools can find every member even if the `server.N` lines have no
+// client port. The ports travel on the election links, in the `token` of a *status message*. That is the message with
+// which members otherwise report on their leader (docs/internals/leader-changes.md#status-messages).
 import { isLoopback } from "../../base/hosts.ts";
 import type { Config } from "../../config/config.ts";
 import { memberOf } from "../../core/quorum/membership.ts";
@@ -26,6 +29,7 @@ export function encodeClientPorts({
   const sharesHost = members.servers.some(
     (other) => other !== own && other.addresses.some((each) => each.host === host || isLoopback(each.host)),
   );
+  // The secure port takes the upper 16 bits, and the plain port the lower ones. 0 means that there is no such port.
   const token = ((clients.securePort ?? 0) << 16) | (clients.port ?? 0);
   if (!sharesHost || token === 0) return undefined;
   return encodeStatus(files.serverId, { kind: "noted", leaderSid: NO_LEADER, epoch: 0, token });

@@ -2,7 +2,10 @@ import { Fifo } from "../../base/fifo.ts";
 import type { DurableSend, EpochsStored, JobDone, PeerReady, StorageJob } from "../../core/zab/peer-io.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
 
-/** The parts of a Ready that write to the disk or wait for it. */
+/**
+ * The parts of a Ready that write to the disk or wait for it. A *Ready* is the work that the state machine has decided
+ * on in one turn of the event loop. Its *jobs* are storage operations such as truncating the log.
+ */
 export type DurableWork = Pick<PeerReady, "append" | "sendAfterPersist" | "epochs" | "memberships" | "jobs">;
 
 export interface DurableQueueOptions {
@@ -46,8 +49,10 @@ export class DurableQueue {
    * about new appends. Zxids are therefore compared only within one generation.
    */
   #generation = 0;
+  /** The last zxid that was appended in the current generation. */
   #appended: Zxid = NOTHING;
   #durable: Zxid = NOTHING;
+  /** The generation to which `#durable` belongs. It advances when the jobs of an entry have finished. */
   #durableGeneration = 0;
 
   constructor(options: DurableQueueOptions) {
@@ -59,7 +64,7 @@ export class DurableQueue {
     return this.#items.length;
   }
 
-  /** Call once for every Ready, in order; its `append` is on its way to the log. */
+  /** Call this once for every Ready, in order. The caller passes the Ready's `append` to the log itself. */
   add(work: DurableWork): void {
     const last = work.append.at(-1);
     if (last !== undefined) this.#appended = last.zxid;

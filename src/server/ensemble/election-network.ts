@@ -14,7 +14,7 @@ import { PortListener } from "./port-listener.ts";
 import { dialableHost } from "./wildcard-hosts.ts";
 
 export interface ElectionNetworkOptions extends ElectionLinkOptions {
-  /** This server's line until a configuration lists it. */
+  /** This server's addresses while it is joining the ensemble, and no configuration has a `server.N` line for it. */
   readonly own?: ServerSpec | undefined;
   /** With TLS or SASL, creates the network to use instead. That network sends the initial message itself. */
   readonly secured?: ((initialMessage: () => Uint8Array) => Network) | undefined;
@@ -36,9 +36,11 @@ const HANDSHAKES_MAX = 64;
 const NON_MEMBERS_MAX = 64;
 
 /**
- * The election links of one server (quorum-protocol 1.2 to 1.5): one per peer, dialed by the larger id. Notifications
- * are not queued: the newest one for a peer waits for its link, and goes out again on the next one until
- * {@link forget}.
+ * The election links of one server (quorum-protocol 1.2 to 1.5). There is one link for each peer, which the server with
+ * the larger id dials. A dialler identifies itself in the *initial message*.
+ *
+ * Notifications are not queued. Only the newest one for a peer waits for a link, and it is sent again on each new link
+ * until {@link forget} is called.
  */
 export class ElectionNetwork {
   readonly #options: ElectionNetworkOptions;
@@ -212,6 +214,7 @@ export class ElectionNetwork {
       this.#names.run();
       return handler;
     }
+    // Only a link that the larger id has dialled is kept, so a dialler with a smaller id is asking to be dialled back.
     this.#endHandshake(link, undefined);
     this.#peer(dialer.sid).dialBack(distinct([...dialer.addresses, ...this.#addressesOf(dialer.sid)]));
     return undefined;
@@ -230,6 +233,7 @@ export class ElectionNetwork {
     this.#options.sources?.connected(hosts, remote, allHosts);
   }
 
+  /** Returns why a dialler with this id is refused, or undefined if it is admitted. */
   #rejectionOf(sid: number): string | undefined {
     if (sid === this.#options.sid)
       return "it has the id of this server: a mistake in a myid file or in the configuration";
@@ -252,7 +256,7 @@ export class ElectionNetwork {
   /** Closes a link that is still in its handshake, and logs the reason if there is one. */
   #endHandshake(link: NetLink, reason: string | undefined): void {
     this.#forgetHandshake(link);
-    // After a login its last packet may not have left yet.
+    // The last packet of a login may not have been sent yet, and `destroy` would drop it.
     if (this.#options.secured === undefined) link.destroy();
     else link.close();
     if (reason === undefined) return;

@@ -24,6 +24,7 @@ const DIALS_WITHOUT_REPLY_MAX = 6;
  */
 const NEW_LINK_GRACE_MS = 1000;
 
+/** How many different warnings are remembered for one peer, so that they are not logged again. */
 const WARNINGS_MAX = 16;
 
 /** What all election links of one server have in common. */
@@ -59,6 +60,7 @@ export class ElectionPeer {
   /** The newest notification, if any. It is repeated on a new link, because the peer may not have received it. */
   #newest: Uint8Array | undefined;
   #isNewestWritten = false;
+  /** The link on which the `announcement` has been sent. */
   #announcedOn: NetLink | undefined;
   /** How many notifications were sent on the link since the last one arrived. */
   #sentWithoutReply = 0;
@@ -193,9 +195,11 @@ export class ElectionPeer {
    * whether they are a login (quorum-protocol 1.8). We have no vote to send, so an abstention ends that wait.
    */
   #breakSilence(link: NetLink): void {
+    // An abstention is a valid notification that no election counts.
     link.write(encodeElectionFrame(encodeAbstention(this.#context.sid)));
   }
 
+  /** Makes `link` the current link, in place of any earlier one, and sends the newest notification on it. */
   #serve(link: NetLink, reader: ElectionWireReader): NetLinkHandler {
     const former = this.#link;
     this.#link = link;

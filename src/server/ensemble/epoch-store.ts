@@ -15,6 +15,9 @@ import type { SafetyFiles } from "./safety/safety-files.ts";
  * in advance, and storing it then takes only a rename and a flush of the directory. A wrong prediction costs only time.
  * A leader change thus waits for three flushes in series, as Apache's does: the leader's acceptedEpoch, a follower's,
  * and then currentEpoch on both.
+ *
+ * The *lineage* lists the recent epochs of the member's history, and lets it recognise a leader that lacks committed
+ * txns (`core/zab/lineage/lineage.ts`).
  */
 export class EpochStore {
   readonly #files: StagedFiles;
@@ -43,7 +46,8 @@ export class EpochStore {
   }
 
   async store({ accepted, lineage, current }: NonNullable<PeerReady["epochs"]>): Promise<void> {
-    // The lineage and `currentEpoch` are stored after the synchronisation. They are staged now, beside this flush.
+    // A member that accepts an epoch will store its lineage and `currentEpoch` after the synchronisation. Those two
+    // files are staged now, while `acceptedEpoch` is being flushed.
     if (accepted !== undefined) {
       this.#stage(this.#lineageFile(lineage ?? this.#peer.lineage!.latest));
       this.#stage(epochFile("currentEpoch", accepted));

@@ -3,7 +3,11 @@ import type { Peer } from "../../core/zab/peer.ts";
 import type { PeerInput } from "../../core/zab/peer-io.ts";
 import type { TransferResult } from "../../core/zab/transfer/transfer-result.ts";
 
-/** Requests changes of leader from a member's state machine, one at a time, and waits for their results. */
+/**
+ * Lets an operator's command, or the shutdown of this server, hand the leadership to another member
+ * (docs/internals/leader-changes.md#leadership-transfer). The state machine performs such a *transfer*. This class
+ * starts one at a time, and turns its result into a promise.
+ */
 export class LeaderTransfers {
   readonly #peer: Peer;
   readonly #step: (input: PeerInput) => void;
@@ -23,19 +27,22 @@ export class LeaderTransfers {
     return { outcome: "rejected", leader: this.#peer.leaderSid, message };
   }
 
-  /** From now on this member declines to become a successor. */
+  /** Reports that this server is about to stop. From now on it declines to take over the leadership. */
   beginStop(): void {
     this.#isStopping = true;
     this.#step({ kind: "stopping" });
   }
 
-  /** Transfers the leadership if this member has it. The machine logs the result. */
+  /**
+   * Transfers the leadership before this server stops, if it is the leader. A transfer that is in progress may fail, so
+   * this method waits for it and then checks again. The state machine logs the result.
+   */
   async resign(): Promise<void> {
     if (this.#peer.state === "leading") await this.#pending;
     if (this.#peer.state === "leading" && this.#peer.isServing) await this.#start(undefined);
   }
 
-  /** Takes the events of one turn. */
+  /** Looks for the result of the pending transfer among the state machine's events of one turn. */
   observe(events: readonly MachineEvent[]): void {
     if (this.#resolve === undefined) return;
     for (const event of events) if (event.kind === "transferEnded") this.#finish(event.result);

@@ -36,7 +36,10 @@ const INTRODUCTION_BYTES_MAX = 1024;
 
 /** The interval between progress reports to the state machine during a long transfer. */
 const PROGRESS_MS = 1_000;
-/** The same for a packet that a slow link delivers in parts. It is well below the detection time of a silent leader. */
+/**
+ * The interval between progress reports while a slow link delivers one packet of the leader in parts. It is well below
+ * the time after which a silent leader is suspected, so that a large packet causes no election.
+ */
 const PACKET_PROGRESS_MS = 100;
 
 type Mutable<T> = { -readonly [K in keyof T]: T[K] };
@@ -112,7 +115,8 @@ export class LearnerLink implements NetLinkHandler {
       }
     } catch (error) {
       if (!(error instanceof JuteError)) throw error;
-      // Whatever comes before the first packet may be another protocol.
+      // Bytes that arrive before the first valid packet may belong to another protocol, so advice on the size limit
+      // would mislead.
       const isTooLarge = error instanceof DisallowedError && this.#hasSentPacket;
       this.giveUp(isTooLarge ? `${error.message}. ${LIMIT_ADVICE}` : error.message);
     }
@@ -166,7 +170,10 @@ export class LearnerLink implements NetLinkHandler {
     this.#reportSoon({ kind: "linkProgress", link: this.id });
   }
 
-  /** Notifies the machine in a later turn, because the host may be in the middle of performing a Ready. */
+  /**
+   * Notifies the state machine in a later turn of the event loop. The caller may be in the middle of performing the
+   * machine's previous output, its `Ready`.
+   */
   #reportSoon(input: PeerInput): void {
     const { timer, step } = this.#context;
     timer.soon(() => {

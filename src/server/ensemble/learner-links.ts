@@ -6,7 +6,8 @@ import type { SourceAddresses } from "./source-addresses.ts";
 
 /**
  * The limit for connections to the quorum port. An ensemble has at most 254 servers. The rest is room for servers that
- * reconnect before their old connection times out. At the limit, the oldest silent one is closed.
+ * reconnect before their old connection times out. At the limit, the oldest connection that has sent no packet is
+ * closed.
  */
 const ACCEPTED_MAX = 1024;
 
@@ -17,7 +18,10 @@ export interface LearnerLinksOptions extends Omit<LinkContext, "ended"> {
   readonly hasTcpKeepAlive: boolean;
 }
 
-/** The links between this server and its leader or its learners. */
+/**
+ * The links between this server and its leader or its learners. The state machine knows them only by their ids: this
+ * class dials, writes and closes as the machine decides, and reports what happens through `step`.
+ */
 export class LearnerLinks {
   readonly #options: LearnerLinksOptions;
   readonly #context: LinkContext;
@@ -48,7 +52,7 @@ export class LearnerLinks {
     return this.#links.get(id)?.outbox.traffic ?? { packetsSent: 0, queuedPackets: 0, queuedBytes: 0 };
   }
 
-  /** A learner has connected: for `Network.listen`. */
+  /** Takes a connection that a learner has opened, and returns its handler. */
   accept(net: NetLink): NetLinkHandler {
     const { log, timer } = this.#options;
     if (this.#accepted >= ACCEPTED_MAX)
@@ -106,6 +110,7 @@ export class LearnerLinks {
     for (const link of this.#links.values()) link.flush();
   }
 
+  /** Sends the packets that have waited until what they acknowledge was on disk (`DurableQueue`). */
   sendDurable(sends: readonly DurableSend[]): void {
     for (const { link, bytes } of sends) this.#links.get(link)?.outbox.send(bytes);
   }

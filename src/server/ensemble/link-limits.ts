@@ -1,9 +1,9 @@
 import type { MemoryBudget } from "../../core/memory/memory-budget.ts";
 
 const MIB = 1024 * 1024;
-/** The buffer size of a machine with 2 GiB, for a host without a budget. */
+/** The unit of the limits is `bufferBytesMax`, which is 1/64 of the memory. Without a budget, 2 GiB are assumed. */
 const DEFAULT_BUFFER_BYTES = 32 * MIB;
-/** A learner's queue may take this many buffers, which is an eighth of the memory. */
+/** A learner's queue may take this many times `bufferBytesMax`, which is an eighth of the memory. */
 const QUEUE_BUFFERS = 8;
 /** A queued packet is an object of about 128 bytes on the heap. A queue may take half as much heap as the tree. */
 const TREE_HEAP_BYTES_PER_PACKET = 256;
@@ -11,8 +11,8 @@ const PACKETS_MIN = 100_000;
 const WINDOW_BYTES_MAX = 4 * MIB;
 
 /**
- * The limits of the output of one link. Links to learners of one kind queue the same packet objects, so the memory does
- * not grow with their number.
+ * The limits that `LinkOutbox` applies to the output of one link between servers. The links to all followers queue the
+ * same packet objects, as do those to all observers, so the memory does not grow with the number of learners.
  */
 export interface LinkLimits {
   /** How much may wait for the peer before its link is closed. */

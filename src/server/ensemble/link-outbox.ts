@@ -53,8 +53,9 @@ export interface LinkOutboxOptions {
 type Stream = Exclude<LinkSend, { readonly kind: "packet" }>;
 
 /**
- * The ordered output of one link, paced by the network. Packets go out at once while the socket has room. A snapshot or
- * a part of the log is encoded one slice per turn, and later packets wait for it.
+ * The ordered output of one link between a leader and a learner, paced by the network. Packets go out at once while the
+ * socket has room. A snapshot or a series of txns is a *stream*. It is encoded in *slices*, one in each turn of the
+ * event loop, so that the server goes on serving meanwhile. Later packets wait behind the stream.
  */
 export class LinkOutbox {
   readonly #options: LinkOutboxOptions;
@@ -62,13 +63,20 @@ export class LinkOutbox {
   #queuedBytes = 0;
   /** How much of the first queued packet the socket has already. */
   #offset = 0;
+  /** The size of the packets that were queued since the last slice. It sets the pace (`#takeAllowance`). */
   #bytesSinceSlice = 0;
+  /** The size of the last slice. */
   #sliceBytes = 0;
   #largestBytes = 0;
   #packetsSent = 0;
-  /** `catchingUp` lasts from a stream until the queue is empty. In `congested` only packets wait for the socket. */
+  /**
+   * - `idle`: nothing is queued.
+   * - `congested`: packets wait for the socket.
+   * - `catchingUp`: a stream has begun, and the queue has not been empty since.
+   */
   #state: "idle" | "congested" | "catchingUp" | "closed" = "idle";
   #walk: SnapshotWalk | undefined;
+  /** Ends the wait of `#sendLog` for its slices, which would never end after the link has closed. */
   #wake: (() => void) | undefined;
 
   constructor(options: LinkOutboxOptions) {

@@ -21,7 +21,8 @@ export function connectMemberClients(
 ): ClientServices {
   const { config, ports, storage, machine, isRunning } = context;
   const { ensemble, clients } = config;
-  // A member without a leader has no server. Metrics and commands read this empty one in the meantime.
+  // `machine.server`, which processes client requests, is null while the member has no leader. Metrics and commands
+  // read this empty substitute in the meantime.
   const idle = new ServerMachine({
     role: "read-only",
     server: memberServerOptionsOf(config),

@@ -10,7 +10,10 @@ import type { GaugeSource, MetricsRegistry } from "../../metrics/metrics-registr
 
 type GaugedPeer = Pick<Peer, "role" | "view" | "peerStats" | "isServing">;
 
-/** Every gauge of a member of an ensemble (operations 3.2); those of the leader are null on the others. */
+/**
+ * Returns the gauges that `mntr` shows for a member of an ensemble (operations 3.2). A gauge that only a leader has is
+ * null on the other members.
+ */
 export function memberGauges(
   peer: GaugedPeer,
   elapsedMs: () => number,

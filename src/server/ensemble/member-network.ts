@@ -31,6 +31,7 @@ export class MemberNetwork {
   readonly #observerPort: PortListener;
   readonly #wildcards: WildcardHosts;
   #view: QuorumView;
+  /** Which of the two ports for learners the state machine wants open. */
   #wanted: NonNullable<PeerReady["listen"]> = { quorum: false, observerMaster: false };
 
   /** @param storageManager reads the log for a learner that is behind */

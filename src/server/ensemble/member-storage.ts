@@ -20,7 +20,10 @@ export interface MemberStorage {
   readonly epochs: EpochStore;
   /** Checks whether the log can bring a learner up to date from `zxid`, and reports that to the machine. */
   inspection(inspection: Inspection): void;
-  /** Reads the file of `oraclePath`, and reports the result to the machine. */
+  /**
+   * Reads the file of `oraclePath`, which says whether one of two voters may lead alone, and reports the result to the
+   * state machine.
+   */
   queryOracle(): void;
 }
 

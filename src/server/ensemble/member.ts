@@ -28,8 +28,9 @@ import { CommitRecorder } from "./safety/commit-recorder.ts";
 const STALL_MS = 1000;
 
 /**
- * Puts a member of an ensemble together. Storage, network and clients report what happens through `step`. The replica
- * passes that to the state machine, and hands the machine's decisions back to those three.
+ * Puts a member of an ensemble together. Storage, network and clients report what happens through `step`. The *replica*
+ * is the loop around the state machine: it passes those inputs to the machine, and hands the machine's decisions of
+ * each turn, a `Ready`, back to those three.
  */
 export function connectMember(server: ServerContext, start: MemberStart): AssembledServer {
   const { ports, metrics } = server;
@@ -39,6 +40,9 @@ export function connectMember(server: ServerContext, start: MemberStart): Assemb
   const context: MemberContext = { ...server, start, machine, step };
 
   const storage: MemberStorage = connectMemberStorage(context, (sends) => network.links.sendDurable(sends));
+  // The inputs from the network pass through here. Votes go to the `RepairExchange` first, which keeps one from the
+  // state machine if counting it could lose data. Status messages, which report on the leader or announce client ports,
+  // use the election links too, but are no votes.
   const received = (input: PeerInput): void => {
     if (input.kind === "notification" && isKnown(input.from, machine.view)) {
       const announced = clientPortsIn(input.payload);
@@ -81,6 +85,7 @@ export function connectMember(server: ServerContext, start: MemberStart): Assemb
       commits.record(machine.lineage!);
     },
     late: (delayMs) => reportStall(ports.log, delayMs),
+    // During a long turn, a leader pings its learners, which could otherwise take it for dead.
     busy: () => network.links.send(busyPings(machine.role)),
   });
   const ensemble: EnsembleLinks = {

@@ -11,17 +11,20 @@ import { pathIn } from "../../storage/directory/file-names.ts";
 import { editStaticConfig } from "./static-config-edit.ts";
 
 /**
- * The files beside the static configuration file that hold the ensemble's configuration (quorum-protocol 5.2): the
- * committed one in `<cfg>.dynamic.<version>`, to which the static file points, the proposed one in
- * `<cfg>.dynamic.next`. Every file is replaced as a whole and durable when a method resolves. Without
- * `reconfigEnabled`, or without a file, nothing is stored. With `member.seeds`, the static file is `members.cfg`.
+ * Stores the ensemble's configuration in the files that Apache uses (quorum-protocol 5.2). The committed configuration
+ * is in `<cfg>.dynamic.<version>`, to which the *static* file `<cfg>` points. A proposed one is in
+ * `<cfg>.dynamic.next`. Every file is replaced as a whole, and is durable when a method resolves.
+ *
+ * The static file is normally `zoo.cfg`, and nothing is stored without that file or without `reconfigEnabled`. With
+ * `member.seeds`, the static file is `members.cfg`.
  */
 export class MembershipFiles {
   readonly #disk: Disk;
   readonly #directory: string;
-  /** Name of the static file; null: nothing is stored. */
+  /** The name of the static file, or null if nothing is stored. */
   readonly #name: string | null;
   readonly #serverId: number;
+  /** The version of the committed configuration that is on disk. */
   #stored: Zxid;
 
   constructor(config: Config, disk: Disk) {
@@ -93,15 +96,15 @@ export class MembershipFiles {
     const before = await this.#disk.readFile(pathIn(this.#directory, name));
     const edited = editStaticConfig(before, {
       dynamicConfigFile,
-      // If the `server.N` line has a client address, a later reconfig can change it, so the static file must not fix
-      // it.
+      // If this server's `server.N` line has a client address, a later reconfig can change that address, so
+      // `clientPort` is removed from the static file.
       hasClientAddress: (memberOf(committed, this.#serverId)?.client ?? null) !== null,
     });
     await writeAtomically(this.#disk, this.#directory, name, edited);
   }
 }
 
-/** Sorted as text, as Apache does it, and without a newline at the end. */
+/** Encodes the lines as Apache does: they are sorted as text, and the last one has no newline. */
 function dynamicFile(lines: readonly string[]): Buffer {
   return Buffer.from([...lines].sort().join("\n"), "latin1");
 }

@@ -20,6 +20,7 @@ export class MembershipKeeper {
     this.#log = log;
   }
 
+  /** Runs `write`. If the disk rejects it, this method logs a warning and resolves nevertheless. */
   async update(write: (files: MembershipFiles) => Promise<void>): Promise<void> {
     try {
       await write(this.#files);

@@ -7,13 +7,17 @@ export interface NameRefreshOptions {
   readonly network: Pick<Network, "refreshName">;
   readonly timer: Timer;
   readonly log: Log;
-  /** The hosts of this server and of those that have an election link to it. Others are gone, and may have no name. */
+  /**
+   * The hosts of this server and of those that have an election link to it. The other servers are not looked up,
+   * because a server that is down may have no name.
+   */
   readonly hosts: () => readonly string[];
 }
 
 /**
- * Keeps the members' addresses known. A member may need to dial a new leader that it has never dialed, or that has
- * moved since, at a time when the name service is down.
+ * Looks up the host names of the members regularly, so that the network always has a recent address for each
+ * (docs/internals/membership.md#host-names). A member may need to dial a new leader that it has never dialed, or that
+ * has moved since, at a time when the name service is down.
  */
 export class NameRefresh {
   readonly #options: NameRefreshOptions;

@@ -1,7 +1,10 @@
 import { decodeText } from "../../base/decode-text.ts";
 import type { Disk, Log } from "../../base/ports.ts";
 
-/** The file of `oraclePath`, which a failure detector outside of the server writes (quorum-protocol 2.9). */
+/**
+ * Reads the file of `oraclePath`. In an ensemble of two voters, it says whether this server may lead without the other
+ * one. A failure detector outside of the server writes it (quorum-protocol 2.9).
+ */
 export class OracleFile {
   readonly #path: string;
   readonly #disk: Pick<Disk, "readFile">;
@@ -19,7 +22,7 @@ export class OracleFile {
   async isGranted(): Promise<boolean> {
     try {
       const text = decodeText(await this.#disk.readFile(this.#path));
-      // A file is empty for a moment while a shell rewrites it.
+      // An empty file is not reported, because a file is empty for a moment while a shell rewrites it.
       this.#report(/^[^01]/.test(text) ? "begins with neither 0 nor 1" : undefined);
       return text.startsWith("1");
     } catch (error) {

@@ -17,7 +17,10 @@ export interface PortListenerOptions {
   /** `quorumListenOnAllIPs`: the hosts of the addresses are ignored. */
   readonly listensOnAllAddresses?: boolean;
   accepted(link: NetLink): NetLinkHandler;
-  /** `tcpKeepAlive`, for accepted links. The peer that dials may be an Apache server, which sends none. */
+  /**
+   * `tcpKeepAlive`, for accepted links. The peer that dials may be an Apache server, which sends no keep-alive probes
+   * by default. A firewall could then forget the idle link.
+   */
   readonly hasTcpKeepAlive?: boolean;
   /** If absent, binding is retried forever. */
   readonly giveUp?: GiveUp | undefined;

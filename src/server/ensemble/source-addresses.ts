@@ -24,12 +24,13 @@ export class SourceAddresses {
   }
 
   /**
-   * Records an admitted connection. Behind a sidecar or NAT, its source can be this machine or another member's, and
-   * dialling that would reach the wrong server.
+   * Records the source address of an admitted connection. That address is ignored if it is a loopback address or
+   * already belongs to a member's name. Behind a sidecar or NAT it may be this machine's or another member's, and
+   * dialling it would reach the wrong server.
    *
    * @param hosts the configured hosts of the member that has connected
-   * @param remote its `address:port`
-   * @param allHosts those of all members
+   * @param remote the `address:port` from which it has connected
+   * @param allHosts the configured hosts of all members
    */
   connected(hosts: readonly string[], remote: string, allHosts: readonly string[]): void {
     const address = canonicalHost(remote.replace(/^\[|\]?:\d+$/g, ""));

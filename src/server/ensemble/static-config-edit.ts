@@ -5,7 +5,7 @@ import { endsInContinuation, escapeValue, parseProperties } from "../../config/p
 export interface StaticConfigEdit {
   /** Absolute path of the file that holds the ensemble from now on. */
   readonly dynamicConfigFile: string;
-  /** The dynamic file says where this server's clients connect. */
+  /** Whether the dynamic file says where this server's clients connect. If so, `clientPort` is removed too. */
   readonly hasClientAddress: boolean;
 }
 
@@ -38,7 +38,7 @@ export function replaceSettings(
   return Buffer.from(text === "" ? tail : `${text}${lineEnd}${tail}`, encoding);
 }
 
-/** The prefixes that Apache looks at. */
+/** Whether a reconfig removes this key from the static file. Apache removes the keys with the same prefixes. */
 function isDynamic(key: string, hasClientAddress: boolean): boolean {
   return (
     /^(server\.|group|weight|peerType|dynamicConfigFile)/.test(key) ||

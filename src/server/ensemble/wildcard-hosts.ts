@@ -8,7 +8,10 @@ export function isWildcardHost(host: string): boolean {
   return ["0.0.0.0", "::"].includes(canonicalHost(host));
 }
 
-/** Dialling a wildcard reaches this machine. TLS needs the loopback address for that, as no certificate has a wildcard. */
+/**
+ * Replaces a wildcard by the loopback address. Dialling either reaches this machine, but TLS could not verify a
+ * wildcard address, because no certificate names one.
+ */
 export function dialableHost(host: string): string {
   if (!isWildcardHost(host)) return host;
   return host.includes(":") ? "::1" : "127.0.0.1";
@@ -37,7 +40,10 @@ export class WildcardHosts {
     return { committed: resolved(committed), lastSeen: lastSeen && resolved(lastSeen) };
   }
 
-  /** The host to dial for a quorum port or a port for observers. It does not guess if several servers fit. */
+  /**
+   * Returns the host to dial for a quorum port or a port for observers. A wildcard is replaced by the real host of the
+   * server whose line has it. If several servers fit, none is guessed, and the loopback address is returned.
+   */
   hostToDial({ host, port }: Endpoint, { committed, lastSeen }: QuorumView): string {
     if (!isWildcardHost(host)) return host;
     const lines = [...committed.servers, ...(lastSeen?.servers ?? [])]

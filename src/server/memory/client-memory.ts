@@ -3,7 +3,7 @@ import type { ServerMachine } from "../../core/pipeline/server-machine.ts";
 import type { Gateway } from "../clients/gateway.ts";
 import type { ClientMemory } from "./memory-arbiter.ts";
 
-/** An estimate for an idle connection with its session. */
+/** An estimate of the memory that an idle connection takes with its session. */
 export const CONNECTION_BYTES = 8 * 1024;
 
 /** The parts of a server that hold the memory of its clients. */
@@ -13,7 +13,10 @@ export interface ClientsContext {
   readonly log: Log;
 }
 
-/** The watches of a server. Shedding closes the connections that have the most, and keeps their sessions. */
+/**
+ * Lets the `MemoryArbiter` free the memory of a server's watches when the process is about to run out. `shed` closes
+ * the connections that watch the most paths. Their sessions stay open.
+ */
 export function watchMemory({ machine, gateway, log }: ClientsContext): ClientMemory {
   return {
     isOnHeap: true,
@@ -26,6 +29,7 @@ export function watchMemory({ machine, gateway, log }: ClientsContext): ClientMe
         count: watches.pathCountOf(id),
       }));
       const total = watchers.reduce((sum, { count }) => sum + count, 0);
+      // The bytes to free are converted into a number of watched paths, at the average size of one.
       let left = (total * bytes) / watches.bytes;
       for (const { id, peerAddress, count } of watchers.sort((a, b) => b.count - a.count)) {
         if (left <= 0 || count === 0) return;

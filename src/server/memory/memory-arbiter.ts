@@ -30,7 +30,10 @@ const COLLECTION_LEVEL: Level = { share: WORK_LEVEL.share, heapShare: CRITICAL_L
 const SMALL_CLAIM_BYTES = 4 * MIB;
 /** The process is measured again after this much announced growth. */
 const UNMEASURED_BYTES_MAX = MIB;
-/** V8 would let up to 128 MiB of short-lived buffers pile up, depending on its version. */
+/**
+ * The young generation is collected after this many bytes have passed through short-lived buffers. V8 would let up to
+ * 128 MiB of them pile up, depending on its version.
+ */
 const STREAMED_BYTES_MAX = 2 * MIB;
 /** Clients that hold less than this share of the memory or heap are not the cause of a shortage, and are left alone. */
 const CLIENT_SHARE_MIN = 1 / 16;
@@ -46,6 +49,7 @@ export interface ClientMemory {
   shed(bytes: number, reason: string): void;
 }
 
+/** The memory that one piece of background work has announced. `error` is set once that work has been stopped. */
 interface Claim {
   readonly work: BackgroundWork;
   readonly evicted: ((error: MemoryShortageError) => void) | undefined;
@@ -60,6 +64,9 @@ interface Claim {
  *
  * In a shortage it first collects garbage, then stops background work, and only then takes memory from clients. It
  * never takes any from the tree or from replication.
+ *
+ * *Background work* is what `BACKGROUND_WORK` lists, such as backups and history queries. A client's *backlog* is its
+ * unread replies and incomplete requests. The `ProcessBudget` of each server in the process calls {@link check}.
  */
 export class MemoryArbiter implements WorkingMemory {
   /** The kinds of memory that clients hold, in the order in which a shortage takes from them. */
@@ -133,6 +140,7 @@ export class MemoryArbiter implements WorkingMemory {
 
   /**
    * Measures the process, and resolves a shortage. It has to be called regularly.
+   * @param shedsHeap whether clients may also lose memory that is on the heap, which is that of their watches
    * @returns by how much the process or its heap can grow before a check has anything to do
    */
   check(shedsHeap = true): number {
@@ -145,6 +153,10 @@ export class MemoryArbiter implements WorkingMemory {
     return Math.max(0, -this.#shortageOf(usage, WORK_LEVEL));
   }
 
+  /**
+   * Adds to a claim. If the memory does not suffice, less important work is stopped first.
+   * @throws MemoryShortageError if that frees too little, or if this work has been stopped
+   */
   #grow(claim: Claim, bytes: number): void {
     if (claim.error !== undefined) throw claim.error;
     claim.bytes += bytes;
@@ -193,7 +205,10 @@ export class MemoryArbiter implements WorkingMemory {
     return claim.error;
   }
 
-  /** Sheds down to the level of background work, so that the next burst does not find the process at its limit. */
+  /**
+   * Takes memory from clients until the usage is back at {@link WORK_LEVEL}, so that the next burst does not find the
+   * process at its limit. If only the heap is short, backlogs are spared, because they are not on the heap.
+   */
   #shedClients(usage: MemoryUsage, shedsHeap: boolean): void {
     const isHeapOnly = usage.bytes + this.#socketBytes <= this.#limit.bytes * CRITICAL_LEVEL.share;
     const reason = `the server has nearly used up its ${this.#limitText}`;
@@ -207,7 +222,11 @@ export class MemoryArbiter implements WorkingMemory {
     }
   }
 
-  /** Measures the process. If `addedBytes` more would exceed the level, garbage is collected first. */
+  /**
+   * Measures the process. If `addedBytes` more would exceed the level, garbage is collected first.
+   * @param isRequest whether work is asking for more memory. Then, and at the critical level, garbage is also collected
+   *   without any growth if the last collection is older than {@link COLLECTION_AGE_MS_MAX}.
+   */
   #measure(level: Level, addedBytes = 0, isRequest = false): MemoryUsage {
     const usage = this.#meter.measure();
     this.#socketBytes = usage.socketBytes ?? 0;
@@ -234,6 +253,7 @@ export class MemoryArbiter implements WorkingMemory {
     return Math.max(usedBytes - limit.bytes * share, heapBytes - limit.heapBytes * heapShare);
   }
 
+  /** How much one kind of client memory may always keep ({@link CLIENT_SHARE_MIN}). */
   #floorBytes(isOnHeap: boolean): number {
     const { bytes, heapBytes } = this.#limit;
     return (isOnHeap ? Math.min(bytes, heapBytes) : bytes) * CLIENT_SHARE_MIN;

@@ -21,10 +21,13 @@ export interface MemoryUsage {
   readonly socketBytes?: number;
 }
 
-/** Measures a process, and collects its garbage. */
+/** Measures a process and collects its garbage, for the `MemoryArbiter`. */
 export interface MemoryMeter {
   measure(): MemoryUsage;
-  /** V8 does not know the limit of the container, so it may let garbage grow beyond it unless it is told to collect. */
+  /**
+   * Runs a full garbage collection. V8 does not know the limit of the container, so it may let garbage grow beyond that
+   * limit unless it is told to collect.
+   */
   collect(): void;
   /** Collects only short-lived objects, which takes less than a millisecond. */
   collectYoung(): void;
@@ -38,7 +41,8 @@ export function processMeter(limitBytes: number): MemoryMeter {
     measure() {
       const socketBytes = measureSockets();
       const resident = (residentBytes() ?? 0) - EXECUTABLE_BYTES - limitBytes * REUSABLE_SHARE;
-      // Bun walks its heap for the statistics, which would keep an idle server busy.
+      // On Bun only the resident size counts. Bun walks its whole heap for the statistics, which would keep an idle
+      // server busy.
       if (process.versions.bun !== undefined)
         return { bytes: Math.max(0, resident), heapBytes: 0, socketBytes };
       const { totalBytes, heapBytes } = measureAndPaceHeap(limitBytes);

@@ -3,11 +3,17 @@ import type { ConnectionId } from "../../core/connection-id.ts";
 import { LARGE_REPLY_BYTES, type OutputBudget } from "../../core/memory/memory-budget.ts";
 import { CRITICAL_LEVEL } from "./memory-arbiter.ts";
 
-/** Large reads wait above this share of the memory, so that a fan-out does not stop background work. */
+/**
+ * Large reads wait above this share of the memory. It is below the level at which background work is stopped, so that
+ * many clients that read a large value at once do not stop that work.
+ */
 const MEMORY_SHARE = 0.8;
 /** Output may always take this share of the memory, or a full tree would stop all large reads. */
 const MEMORY_WINDOW_SHARE = 1 / 32;
-/** Large reads also wait while the backlogs exceed this share of `maxClientBacklogBytes`. */
+/**
+ * Large reads also wait while the *backlogs*, the clients' unread replies and incomplete requests, exceed this share of
+ * `maxClientBacklogBytes`.
+ */
 const BACKLOG_SHARE = 1 / 2;
 /** The share of `maxClientBacklogBytes` that other clients get on top of the output that is stuck. */
 const BACKLOG_WINDOW_SHARE = 1 / 8;
@@ -16,11 +22,15 @@ const POLL_MS = 5;
 /** The oldest read goes first after smaller ones have taken all the room this many times in a row. */
 const OVERTAKEN_MAX = 3;
 /**
- * If no read has had room for this long, the pending output belongs to clients that do not read. A slow link can look
- * the same, so a small read may wait this long. Late timers lengthen that, and it must stay below a second.
+ * If no read has had room for this long, that is a *stall*: the pending output belongs to clients that do not read. A
+ * slow link can look the same, so a small read may wait this long. Late timers lengthen that wait, and it must stay
+ * below a second.
  */
 export const STALL_MS = 750;
-/** Such a client is closed after this many stalls at the critical level. Nothing else frees the kernel's buffers. */
+/**
+ * A connection whose output has not moved is closed after this many stalls at the critical level of memory, because
+ * nothing else frees the kernel's buffers.
+ */
 export const STUCK_STALLS = 4;
 
 /** One measurement of a server. */
@@ -35,10 +45,13 @@ export interface OutputReading {
   readonly unsharedBytes: number;
 }
 
+/** A connection whose next read waits, with the expected size of the reply and the time at which the read arrived. */
 interface Waiter {
   readonly bytes: number;
   readonly sinceMs: number;
-  /** Set once the host withholds the connection's `outputTaken`. */
+  /**
+   * Set once the host has withheld the input `outputTaken`, for which the core's connection waits. It sends that input.
+   */
   resume?: () => void;
 }
 
@@ -75,7 +88,10 @@ export class OutputRoom implements OutputBudget {
     this.#hasSent = true;
   }
 
-  /** Corrects the room for whatever else has grown or shrunk. It has to be called regularly. */
+  /**
+   * Corrects the room for whatever else has grown or shrunk. It has to be called regularly.
+   * @param isChanged whether the memory limit of the process has changed
+   */
   check(isChanged = false): void {
     if (this.#waiters.size === 0 && (isChanged || this.#hasSent || this.roomBytes <= 0)) this.#measure();
     this.#hasSent = false;
@@ -176,6 +192,8 @@ export class OutputRoom implements OutputBudget {
     });
     const below = (share: number): number => limitBytes * share - processBytes - socketBytes;
     const windowBytes = limitBytes * MEMORY_WINDOW_SHARE - heldBytes;
+    // Output may fill the memory up to `MEMORY_SHARE`, and may always take `MEMORY_WINDOW_SHARE`. Stuck output does not
+    // count towards the latter, as long as the memory stays below the critical level.
     const inMemory = Math.max(
       below(MEMORY_SHARE) - comingBytes,
       windowBytes,

@@ -12,6 +12,7 @@ import { type MemoryMeter, processMeter } from "./memory-meter.ts";
 import { type OutputReading, OutputRoom } from "./output-room.ts";
 
 const MIB = 1024 * 1024;
+/** The part of the JavaScript heap that is set aside for the code. */
 const CODE_HEAP_BYTES = 16 * MIB;
 
 /** What Node.js and its garbage take, whatever the size of the tree. */
@@ -39,7 +40,10 @@ export interface ProcessMemory {
   readonly arbiter: MemoryArbiter;
 }
 
-/** Two copies of this package in one process share its memory too, so these belong to the process. */
+/**
+ * An application can load two copies of this package, which then share the memory of one process. The set of servers
+ * and the arbiter are therefore stored on `process`, under these keys.
+ */
 const SERVERS = Symbol.for("menagerie.servers-sharing-memory");
 const ARBITER = Symbol.for("menagerie.memory-arbiter");
 
@@ -66,7 +70,8 @@ export function defaultTreeBytes(memoryBytes: number, ioThreads = 0): number {
 }
 
 /**
- * The next check comes before the fastest burst could use up the spare memory, so an idle server rarely wakes for it.
+ * The time until the next check of the memory. That check comes before the fastest burst could use up the spare memory,
+ * and no earlier, so an idle server rarely wakes for it.
  * @param spareBytes undefined if the process's arbiter is that of an older copy of this package
  */
 export function checkDelayMs(spareBytes = 0): number {
@@ -80,13 +85,21 @@ const REAL_TIMER = {
   },
 };
 
-/** One server's share of the memory of its process. */
+/**
+ * One server's share of the memory of its process (docs/internals/memory-limit.md). It derives the limits of the
+ * server's tree and buffers from that memory, and follows a resize of the container. It also runs the regular checks of
+ * the {@link MemoryArbiter}, which all servers of the process share, and which frees memory in a shortage.
+ */
 export class ProcessBudget implements MemoryBudget {
   bufferBytesMax: number;
   readonly output: OutputRoom = new OutputRoom(() => this.#readOutput(), REAL_TIMER);
-  /** The threads of an explicit `ioThreads`. Automatic ones leave the limit of the tree as it is. */
+  /**
+   * The number of I/O threads if the operator has set `ioThreads`. Their memory lowers the default limit of the tree.
+   * Threads that the server starts by itself do not.
+   */
   ioThreads = 0;
   readonly #memory: ProcessMemory;
+  /** `treeMemoryLimit`, which is null for the default and 0 for no limit. */
   readonly #limitBytes: number | null;
   /** The present memory of the process, and when it was read. */
   #bytes: number;
@@ -96,7 +109,10 @@ export class ProcessBudget implements MemoryBudget {
   #log: Log | undefined;
   readonly #clientMemories: ClientMemory[] = [];
   #nextCheck: NodeJS.Timeout | undefined;
-  /** It is held weakly, because a tree that is being replaced must be freed before its successor is complete. */
+  /**
+   * The tree that serves clients. It is held weakly, because a tree that is being replaced must be freed before its
+   * successor is complete.
+   */
   #tree: WeakRef<{ memory(): TreeMemory }> | undefined;
 
   /** @param limitBytes `treeMemoryLimit`: null for the default, 0 for none */
@@ -132,7 +148,7 @@ export class ProcessBudget implements MemoryBudget {
     return true;
   }
 
-  /** Applies a new limit of the process. The memory guard then rejects the writes that no longer fit. */
+  /** Applies a new limit of the process. If the tree exceeds its new share, the server rejects writes that grow it. */
   resize(bytes: number): void {
     const level = bytes < this.#bytes ? "warn" : "info";
     const change = `the memory limit has changed from ${mebibytes(this.#bytes)} to ${mebibytes(bytes)}`;
@@ -190,7 +206,7 @@ export class ProcessBudget implements MemoryBudget {
     );
   }
 
-  /** Includes the watches and the output of the server, once it has been assembled. */
+  /** Puts the server's watches and output under this budget. Call it once the server has been assembled. */
   servesClients(context: ClientsContext): void {
     const { gateway, log } = context;
     this.#log = log;

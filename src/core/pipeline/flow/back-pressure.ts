@@ -15,7 +15,10 @@ import { RequestLoad } from "./request-load.ts";
  */
 export const REQUEST_BYTES_MAX: number = 64 * 1024 * 1024;
 
-/** When the large outputs of one turn reach this many bytes, further reads wait until the host has sent them. */
+/**
+ * When the large outputs of one turn of the event loop reach this many bytes, further reads wait until the host has
+ * sent them.
+ */
 const TURN_OUTPUT_BYTES_FULL = 32 * 1024 * 1024;
 /**
  * A read that is queued before a write of its session cannot wait, because it must not see that write. Such a read is
@@ -25,7 +28,10 @@ const FORCED_TURN_BYTES_MAX = 512 * 1024 * 1024;
 /** On a small machine, that limit is this multiple of `bufferBytesMax`, which makes a quarter of the memory. */
 const FORCED_TURN_BUFFERS = 16;
 
-/** Contention never makes a window smaller than this, because so few commits do not delay other clients. */
+/**
+ * While several clients are busy, each connection may still have this many requests in flight, because so few commits
+ * do not delay other clients.
+ */
 const FLOOD_REQUESTS_MIN = 500;
 /**
  * While the server is above its lowered `OutstandingLimit`, only connections with more than this many requests in
@@ -50,7 +56,10 @@ export class BackPressure {
   readonly #outstandingLimit: Pick<OutstandingLimit, "requests">;
   /** All requests in flight from this server's own clients. */
   readonly #all = new RequestLoad();
-  /** The requests in the pipeline whose clients are not reading their replies. */
+  /**
+   * The requests in the pipeline whose connections wait until the host reports that their output has been taken. They
+   * are subtracted from `#all` wherever a limit is checked.
+   */
   readonly #untaken = new RequestLoad();
   /** The number of requests waiting in the `Throttle` stage. */
   #throttled = 0;
@@ -153,7 +162,8 @@ export class BackPressure {
   #lacksMemory(request: Request, { id, flow }: Connection, tree: DataTree): boolean {
     const { output } = this.#budget;
     const turnBytes = this.#outbox.largeBytes;
-    // The replies to a closed socket are dropped, and the writes behind them must still run.
+    // A read does not wait for memory after its socket has closed. Its reply is dropped, and the writes behind it must
+    // still run.
     if (output === undefined || turnBytes < output.roomBytes || flow.service === "ended") return false;
     const bytes = expectedReplyBytes(request, tree);
     return bytes >= LARGE_REPLY_BYTES && output.delays(id, bytes, turnBytes, request.receivedAtMs);
@@ -228,7 +238,10 @@ export class BackPressure {
     return requestBytes === 0 || (outstanding <= this.#window() && !this.hasTooManyRequestBytes);
   }
 
-  /** The number of requests in flight above which a connection has to wait. */
+  /**
+   * The number of requests in flight above which a connection has to wait. It is 0 while the server is above
+   * `globalOutstandingLimit`, so that each connection has only one request at a time.
+   */
   #window(): number {
     const { outstandingMax } = this.#limits;
     const requests = this.#all.count - this.#untaken.count;

@@ -5,7 +5,11 @@ import type { Context } from "../context.ts";
 import type { Inbox } from "./inbox.ts";
 import type { Intake } from "./intake.ts";
 
-/** Checks what `flow-state.ts` says of each state. It visits every connection, so only the simulator and tests call it. */
+/**
+ * Checks that no connection can wait for ever, and that the counters of flow control agree with the connections.
+ * `flow-state.ts` has the condition of each state, and `inbox.ts` describes the queue of a connection's waiting frames.
+ * This function visits every connection, so only the simulator and tests call it.
+ */
 export function checkFlowInvariants({ inboxes, connections, pressure }: Context, intake: Intake): void {
   let inboxBytes = 0;
   let untakenRequests = 0;
@@ -27,6 +31,7 @@ export function checkFlowInvariants({ inboxes, connections, pressure }: Context,
   );
 }
 
+/** Whether the event for which the connection waits is certain to come. */
 function canResume(connection: Connection, ready: ReadonlySet<Connection>): boolean {
   const { inbox, flow } = connection;
   if (inbox === undefined) return flow.wait === "none" || flow.awaitsHost;

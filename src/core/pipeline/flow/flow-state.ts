@@ -1,3 +1,5 @@
+// A connection's frames that cannot run yet wait in its *inbox* (`inbox.ts`). A *turn* is one pass of the event loop,
+// and the *host* is the code around the core that performs the I/O.
 import { invariant } from "../../../base/invariant.ts";
 
 /**
@@ -12,11 +14,11 @@ export type Wait =
   | "ready"
   /** It has an inbox and is `connecting`. The reply to its handshake ends the wait. */
   | "handshake"
-  /** It has an inbox and is `leaving`. The host closes it, or serves it again. */
+  /** It has an inbox and is `leaving` ({@link Service}). The host closes it, or serves it again. */
   | "stop"
   /** It has an inbox and a request in flight, whose completion may make room for the next one. */
   | "window"
-  /** It has a `limited` inbox, which a tick retries. */
+  /** One of the operator's client limits delays its inbox, which a tick retries. */
   | "limit"
   | HostWait;
 
@@ -26,7 +28,7 @@ export type Wait =
  * server.
  */
 type HostWait =
-  /** It has had its share of this turn. */
+  /** It has had its share of this turn, or its next read waits for memory. */
   | "turn"
   /** The host has found that its client takes the output too slowly. */
   | "client";
@@ -34,7 +36,9 @@ type HostWait =
 /** Which requests of a connection still run. */
 export type Service =
   | "serving"
-  /** The server is about to release it. Only pings run, and the frames that `Inbox.accepted` counts. */
+  /**
+   * The server is about to close it, for example to stop. Only pings run, and the frames that `Inbox.accepted` counts.
+   */
   | "leaving"
   /** Its socket has closed. It has an inbox, whose writes still run, and is forgotten with the last of them. */
   | "ended";

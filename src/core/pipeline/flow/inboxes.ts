@@ -14,8 +14,9 @@ export const INBOXES_BYTES_MAX: number = 32 * 1024 * 1024;
 const REFILL_MS = 500;
 
 /**
- * Owns the inboxes of a server (docs/internals/flow-control.md). Whatever delays a connection, its socket is read
- * until its inbox is full, so that its pings and its close are seen.
+ * Owns the inboxes of a server (docs/internals/flow-control.md). An *inbox* holds the frames of one connection that
+ * have been read but cannot run yet. Whatever delays a connection, its socket is read until its inbox is full, so that
+ * its pings and its close are seen. This class records why each inbox waits, and `Intake` runs the frames.
  */
 export class Inboxes {
   /** The connections whose inbox may run in the next turn. */
@@ -45,6 +46,7 @@ export class Inboxes {
     return connection.phase === "open" && (connection.flow.awaitsHost || this.isEarly(connection));
   }
 
+  /** Why no frame of the connection can run now, as a `Wait` of `flow-state.ts`, or undefined if one can. */
   #obstacle(connection: Connection): "stop" | "handshake" | "window" | undefined {
     const { inbox, flow, phase } = connection;
     if (flow.service === "leaving" && !inbox?.accepted) return "stop";
@@ -68,13 +70,14 @@ export class Inboxes {
     inbox.arrivalTurn = this.#outbox.turn;
     this.#bytes += inbox.bytes - before;
     this.update(connection);
-    // Otherwise a client on a slow link would keep its locks until it has taken the replies before its close.
+    // A closeSession makes the host buffer more output for the connection, so that the requests before it can run.
+    // Otherwise a client on a slow link would keep its locks until it has taken their replies.
     if (typeOf(frame) === OpCode.closeSession)
       this.#outbox.event({ kind: "outputExtended", connection: connection.id });
     return inbox;
   }
 
-  /** Returns frames to the front of the inbox, when the role that has taken them ends. */
+  /** Returns frames to the front of the inbox, because the member's role has ended before it has completed them. */
   putBack(connection: Connection, frames: readonly Uint8Array[]): void {
     const later = connection.inbox;
     this.drop(connection);
@@ -98,23 +101,23 @@ export class Inboxes {
     if (!connection.flow.awaitsHost) connection.flow.waitFor("none");
   }
 
-  /** The client has stayed for the reply to its handshake, so the frames behind that may run. */
+  /** Lets the frames run that were sent behind the handshake, because the client has stayed for the reply to it. */
   confirmEarly(inbox: Inbox): void {
     invariant(inbox.kind === "early", "the inbox is not early");
     inbox.kind = "ordinary";
   }
 
-  /** A client limit has refused the first frame. */
+  /** Records that one of the operator's client limits delays the inbox's first frame. */
   limit(inbox: Inbox): void {
     invariant(inbox.kind === "ordinary", "the inbox cannot become limited");
     inbox.kind = "limited";
   }
 
   /**
-   * Marks a connection that the server is about to release, or removes that mark. Of the frames that arrive from now
-   * on, only pings run. Those in the inbox still run if they wait for the handshake, an election or a client limit, but
-   * not if they wait because of overload.
-   * @param isHeld whether the connection is being held during an election
+   * Marks a connection that the server is about to close, for example to stop, or removes that mark. Of the frames that
+   * arrive from now on, only pings run. Those in the inbox still run if they wait for the handshake, an election or a
+   * client limit, but not if they wait because of overload.
+   * @param isHeld whether the connection is being kept open during an election
    */
   setLeaving(connection: Connection, isLeaving: boolean, isHeld = false): void {
     const { inbox, flow } = connection;

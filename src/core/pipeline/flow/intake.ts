@@ -19,11 +19,18 @@ const FRAMES_PER_TURN = 64;
 const RETRY_MS = 10;
 /** The shorter time that applies if the last attempt has run a frame. */
 const CONTINUE_MS = 1;
-/** Early frames wait at most this long for the client to stop sending, which would reveal a close behind them. */
+/**
+ * Frames that a client has sent behind its handshake are *early*. They wait at most this long for the client to stop
+ * sending, which would reveal a close behind them.
+ */
 const EARLY_WAIT_MS = 100;
 const NEVER = Number.POSITIVE_INFINITY;
 
-/** Decides when the frames of a connection are executed (docs/internals/flow-control.md). */
+/**
+ * Decides when the frames of a connection are executed (docs/internals/flow-control.md). A frame that cannot run on
+ * arrival waits in its connection's *inbox*. One reason is a *client limit*, which an operator has set on the requests
+ * of some clients (`stages/limit.ts`).
+ */
 export class Intake {
   nextDeadline: number = NEVER;
   readonly #context: Context;
@@ -49,7 +56,7 @@ export class Intake {
     const isPing = type === OpCode.ping;
     connections.received(connection, bytes);
     if (isPing) this.#liveness.pinged(connection, intAt(bytes, 0));
-    // As in Apache, a login keeps only the connection alive.
+    // As in Apache, an auth or SASL packet keeps the connection alive, but not its session.
     else if (type !== OpCode.auth && type !== OpCode.sasl) this.#liveness.heard(connection, "request");
     const isNext = connection.inbox === undefined && !inboxes.delays(connection);
     const mayRun = isNext || (isPing && this.#pingOvertakes(connection));
@@ -78,7 +85,11 @@ export class Intake {
     return (connection.isLimited || connection.flow.service === "leaving") && pressure.hasRoom(connection);
   }
 
-  /** The connection is gone. The writes in its inbox still run if the client sent them on an established session. */
+  /**
+   * Handles the close of a connection's socket. The writes in its inbox still run, as they would if they had waited in
+   * the socket. The inbox is dropped instead if its frames are early ({@link releaseEarly} has the reason), or if the
+   * server was about to close the connection.
+   */
   closed(connection: Connection): void {
     const { inboxes, connections } = this.#context;
     if (
@@ -139,12 +150,12 @@ export class Intake {
     this.nextDeadline = this.#limited.size === 0 ? NEVER : nowMs + pauseMs;
   }
 
-  /** Whether a tick is due that retries the connection. */
+  /** Whether a tick is scheduled that retries the connection. `flow-invariants.ts` checks this. */
   retries(connection: Connection): boolean {
     return this.#limited.has(connection) && this.nextDeadline !== NEVER;
   }
 
-  /** Returns whether a frame has left the inbox. */
+  /** Runs the first frame of the inbox unless it has to wait. Returns whether that frame has left the inbox. */
   #runFirst(connection: Connection): boolean {
     const { inboxes, connections, turn } = this.#context;
     const { inbox, isLimited } = connection;
@@ -173,6 +184,10 @@ export class Intake {
     for (const frame of inbox) this.#noteLimited(connection, inbox, frame, ++position);
   }
 
+  /**
+   * Inspects a frame that waits under a client limit, at `position` in the inbox, counted from 1. If the frame releases
+   * a lock, it and all frames before it become urgent. Any other request is reported to the limit as delayed.
+   */
   #noteLimited(connection: Connection, inbox: Inbox, frame: Uint8Array, position: number): void {
     const request = this.#dispatcher.peek(connection, frame);
     if (request === undefined) return;

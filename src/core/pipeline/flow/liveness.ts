@@ -28,6 +28,10 @@ const NEVER = Number.POSITIVE_INFINITY;
  * There are two failures to avoid. A client takes every reply as proof that its session is alive, so if the session
  * expired while replies were still reaching it, a lock could have two holders. And if a dead client counted as alive,
  * its locks would not be released.
+ *
+ * The durations in this file are fractions of the session's timeout, which is a connection's `silenceLimitMs`.
+ * `protocol/flow-control.ts` defines them. A *check* asks the host how much of a silent client's output is still
+ * pending, and {@link outputChecked} takes the answer.
  */
 export class Liveness {
   nextDeadline: number = NEVER;
@@ -42,10 +46,10 @@ export class Liveness {
     const { activity, silenceLimitMs } = connection;
     const nowMs = this.#context.turn.elapsedMs;
     // A connection that is blocked in both directions is *deadlocked*, and the host then makes room so that its socket
-    // is read again. But the connection of a dead client looks the same. The frames of the first check interval have
-    // waited in the socket, and counting them would prolong a dead client's locks. A live client goes on sending, or
-    // takes its replies. An old ping is recorded as a request, because after a ping, taking replies would be no sign of
-    // life.
+    // is read again. But the connection of a dead client looks the same. The frames that are read within
+    // `CHECK_INTERVAL` after that are *old*: they have waited in the socket, and counting them would prolong a dead
+    // client's locks. A live client goes on sending, or takes its replies. An old ping is recorded as a request,
+    // because after a ping, taking replies would be no sign of life.
     const isOld = nowMs < activity.deadlockedMs + silenceLimitMs * CHECK_INTERVAL;
     activity.lastFrame = isOld ? "request" : frame;
     if (activity.lastFrame === "ping") activity.pingHabit.pinged(nowMs, silenceLimitMs);
@@ -66,17 +70,23 @@ export class Liveness {
     }
   }
 
-  /** The connection's inbox is full, which may be the beginning of a deadlock. */
+  /** The connection's inbox is full, so its socket is not read. That may become a deadlock, so a check is scheduled. */
   paused({ silenceLimitMs }: Connection): void {
     this.#tickBy(this.#context.turn.elapsedMs + silenceLimitMs * CHECK_INTERVAL);
   }
 
-  /** Takes over a connection that was held during an election, which has restarted the timeout of its session. */
+  /**
+   * Takes over a connection that has stayed open during an election. The election has restarted its session's timeout.
+   */
   adopt(connection: Connection): void {
     this.nextDeadline = connection.activity.aliveMs = this.#context.turn.elapsedMs;
     if (connection.inbox !== undefined) this.heard(connection, "request");
   }
 
+  /**
+   * Restarts the timeout of the connection's session. In an ensemble, it also reports the activity to the session's
+   * lease (docs/internals/session-leases.md).
+   */
   #keepAlive({ activity, session }: Connection): void {
     const { leases, sessions, turn } = this.#context;
     activity.aliveMs = turn.elapsedMs;
@@ -125,7 +135,8 @@ export class Liveness {
 
   /**
    * Applies the rule of {@link inputUnread} to a connection that the server has closed, but whose socket the stalled
-   * thread has not closed yet. That socket may go on delivering replies too.
+   * thread has not closed yet. That socket may go on delivering replies too. While the session is kept alive, the
+   * deadline for closing the socket moves with it.
    */
   closeDelayed({ client, unreadMs }: InputUnread): void {
     if (client === undefined) return;
@@ -176,9 +187,9 @@ export class Liveness {
   }
 
   /**
-   * Whether a client whose read waits for memory must be frozen. Such a wait can be long, and would keep the session
-   * and its locks alive throughout. A running client that has had no reply for `CLIENT_SILENCE_MAX` would have pinged
-   * or closed the connection.
+   * Whether the client's read waits for memory, and the client has been silent for so long that its process must be
+   * frozen. A running client that has had no reply for `CLIENT_SILENCE_MAX` would have pinged or closed the connection.
+   * Without this rule, a long wait for memory would keep a frozen client's session and locks alive throughout.
    */
   #hasGivenUp(connection: Connection): boolean {
     const { pressure, turn } = this.#context;
@@ -198,6 +209,10 @@ function earliestCheck(connection: Connection): number {
     : CHECKED_SILENCE;
 }
 
+/**
+ * Whether the host must be asked about the connection's output. A client with little output and no delayed request
+ * needs no check, because nothing keeps it from pinging.
+ */
 function needsCheck(connection: Connection, nowMs: number): boolean {
   if (isBlockedBothWays(connection)) return true;
   const { heardMs, unchecked } = connection.activity;

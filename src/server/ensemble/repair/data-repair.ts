@@ -29,16 +29,24 @@ const LOST_FLUSH_BYTES_MAX = 32 * 1024;
  * Assesses the damage in a member's files, and writes the repair (docs/internals/repair.md#repair-of-a-damaged-member).
  * `RecordFetcher` gets the lost records from the other members. Once the member runs, this class changes files only
  * within storage jobs.
+ *
+ * Records are lost either in a *hole* inside a log file, or in a *gap* between two files. The *commit record* is the
+ * last txn that the member has noted as committed (`CommitRecorder`). A *storage job* is an operation on the files that
+ * the state machine has requested, such as a reload of the data.
  */
 export class DataRepair {
   readonly damagedFiles: DamagedFiles;
-  /** The first hole or gap in the log, or undefined if only a leader's snapshot can help. */
+  /**
+   * Collects the records for the first hole or gap in the log. It is undefined if only a leader's snapshot can help.
+   */
   filling: HoleFilling | GapFilling | undefined;
+  /** The last txn that the member can read, and whether it is certain that the member has logged no later one. */
   extent: LogExtent = { lastZxid: ZXID_NONE, isExact: false };
+  /** Set if the damage may be harmless, so that the member may continue without the lost records. */
   suspectedLoss: SuspectedLoss | undefined;
   /** The last txn that the member can read and knows to be committed. */
   committed: Zxid = ZXID_NONE;
-  /** Set once it is decided that the unreadable end of the log was never acknowledged, or only the digest is wrong. */
+  /** Set by `RecordFetcher` when the member is to continue with the data that it can read (`resume-rule.ts`). */
   isResuming = false;
   readonly #storageFactory: StorageFactory;
   readonly #files: DataFiles;
@@ -94,7 +102,11 @@ export class DataRepair {
     return this.#noData();
   }
 
-  /** Finds out how far the data reaches, and whether the damage may be harmless. */
+  /**
+   * Sets {@link extent} and {@link suspectedLoss}. A `tornTail` is zeroed sectors in the log that a power failure could
+   * have left. If the commit record lies beyond them, they have destroyed committed txns.
+   * @param committed the commit record, or undefined if the member has none that is up to date
+   */
   #assess(damage: Damage, hole: LogHole | undefined, extent: LogExtent, committed: Zxid | undefined): void {
     const { tornTail, suspectAfter } = damage;
     const { lastZxid, isExact } = extent;
@@ -119,6 +131,8 @@ export class DataRepair {
   /** Writes the repair if one is ready, and recovers. `repairedEpoch` is the currentEpoch once no damage is left. */
   async reload(): Promise<Recovered<Database> & { readonly repairedEpoch?: number }> {
     if (!this.isReady) return this.#noData();
+    // If only the tree digest has suggested a loss and no records have arrived, no file changes. The recovery then
+    // finds the same mismatch again, which is tolerated. Any other damage begins a new repair.
     const tolerated = this.filling?.result === undefined ? this.#damage?.suspectAfter : undefined;
     if (tolerated === undefined) await this.#repairLogFile();
     const { directory } = this.#files;
@@ -131,7 +145,7 @@ export class DataRepair {
     return { ...recovered!, repairedEpoch: current };
   }
 
-  /** A leader's snapshot has been installed. */
+  /** Ends the repair, because a leader's snapshot has been installed. */
   replaced(zxid: Zxid): Promise<void> {
     return this.#finish(`it has taken the leader's data as of ${zxidText(zxid)}`);
   }

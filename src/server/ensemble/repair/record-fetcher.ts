@@ -12,11 +12,20 @@ import { mayResume, type VoterState } from "./resume-rule.ts";
 /** After this many ticks without progress, the member stops waiting for single records. */
 const FETCH_TICKS = 2;
 
-/** Requests the records that this member has lost from the others, and notifies the machine when a repair is ready. */
+/**
+ * Requests the log records that this damaged member has lost from the other members, and notifies the state machine
+ * when a repair is ready (docs/internals/repair.md#fetching-the-lost-records). `RepairExchange` calls it.
+ *
+ * A request is appended to this member's election notification. It asks for the records after the zxid `after`. With
+ * `ZXID_NONE` it asks for none, and only shows that this member is running and damaged.
+ */
 export class RecordFetcher {
   readonly repair: DataRepair;
   readonly #context: RepairContext;
-  /** The members that are running. `after` is the position of a damaged one's last request for records. */
+  /**
+   * The members that are running. `after` is the zxid in a member's last request for records, and is undefined if that
+   * member is not damaged.
+   */
   readonly #running = new Map<number, { readonly state: VoterState; readonly after: Zxid | undefined }>();
   /** For each member, the part that has arrived of a record that is too large for one reply. */
   readonly #parts = new Map<number, Buffer>();
@@ -26,8 +35,9 @@ export class RecordFetcher {
   readonly #furthest = new Map<number, { readonly after: Zxid; readonly bytes: number }>();
   /** The machine's current notification to each member, to be repeated with a new request. */
   readonly #ownVotes = new Map<number, Uint8Array>();
+  /** The number of ticks since fetching last made progress, or since another member appeared or was repaired. */
   #idleTicks = 0;
-  /** For how many ticks the member has been allowed to continue with the data that it has. */
+  /** For how many ticks in a row `mayResume` has allowed the member to continue with the data that it has. */
   #resumeTicks = 0;
 
   constructor(context: RepairContext, repair: DataRepair) {
@@ -60,11 +70,13 @@ export class RecordFetcher {
   notified(from: number, vote: ElectionVote, request: RepairMessage | undefined): void {
     const before = this.#running.get(from);
     const isRepaired = request === undefined && before?.after !== undefined;
-    // A request for no records is only a sign of life.
+    // A request for no records is only a sign of life, so the zxid of the member's previous request is kept.
     const after = request?.after === ZXID_NONE ? (before?.after ?? ZXID_NONE) : request?.after;
     this.#running.set(from, { state: stateOf(vote, request), after });
     if (isRepaired) this.#rewind(from);
     if (before === undefined || isRepaired) this.#idleTicks = this.#resumeTicks = 0;
+    // A member is asked at once if it has just appeared, or if its own repair has advanced, so that it may have more
+    // records to give.
     if (before === undefined || before.after !== after) this.#requestRecords(from);
   }
 
@@ -75,6 +87,7 @@ export class RecordFetcher {
   /** Handles the records that a member has sent. */
   replyReceived(from: number, { after, skip, bytes }: RepairMessage): void {
     const begun = this.#parts.get(from) ?? Buffer.alloc(0);
+    // A reply is dropped unless it continues exactly where this member's current request begins.
     if (after === ZXID_NONE || after !== this.#wantedFrom(from) || skip !== begun.length) return;
     const received = Buffer.concat([begun, bytes]);
     const records = framedRecordsIn(received);
@@ -89,6 +102,10 @@ export class RecordFetcher {
     else if (this.#wantedFrom(from) !== after) this.#requestRecords(from);
   }
 
+  /**
+   * Decides whether the member continues without the lost records, and otherwise repeats its requests. It is called
+   * once per `tickTime`.
+   */
   tick(): void {
     const { config, machine, step } = this.#context;
     const { initLimitTicks, syncLimitTicks } = config.ensemble;
@@ -106,7 +123,8 @@ export class RecordFetcher {
       step({ kind: "repairReady" });
       return;
     }
-    // The others forget a damaged voter that falls silent. Records are requested less often, because that reads a log.
+    // The other members forget a damaged voter that falls silent, so each tick sends them a request. Only every
+    // `syncLimit` ticks does that request ask for records, because answering it makes them read their logs.
     const isRetryDue = this.#idleTicks % syncLimitTicks === 0;
     for (const to of this.#ownVotes.keys()) {
       if (isRetryDue && this.#running.get(to)?.after !== undefined && !this.#hasGrown(to)) this.#rewind(to);
@@ -145,6 +163,7 @@ export class RecordFetcher {
     this.#parts.delete(sid);
   }
 
+  /** The zxid after which records are wanted from this member, or `ZXID_NONE` if none are. */
   #wantedFrom(sid: number): Zxid {
     const { filling, isReady } = this.repair;
     return (isReady ? undefined : filling?.wantedFrom(sid)) ?? ZXID_NONE;

@@ -4,8 +4,13 @@ import { int, long, record } from "../../../protocol/record.ts";
 import { ZXID_NONE, type Zxid } from "../../../protocol/zxid.ts";
 
 /**
- * The kinds of messages, by their number on the wire. The first two are requests: the sender is certainly `damaged`, or
- * it is `doubtful` because a power failure could explain its log too. The last three belong to `safety/`.
+ * The kinds of messages, in the order of their numbers on the wire.
+ * - `damaged`: a request for log records from a member that has certainly lost some.
+ * - `doubtful`: the same request from a member whose damage may be harmless, for example a torn write.
+ * - `records`: the reply to either request.
+ * - `lineage`: a summary of the sender's history, which comes with its vote (`VoteScreen`).
+ * - `objection`: the sender has committed txns that the history of an epoch lacks (`SafetyHalt`).
+ * - `halted`: the sender has stopped serving because of that objection.
  */
 const KINDS = ["damaged", "doubtful", "records", "lineage", "objection", "halted"] as const;
 
@@ -15,7 +20,7 @@ const KINDS = ["damaged", "doubtful", "records", "lineage", "objection", "halted
  */
 export interface RepairMessage {
   readonly kind: (typeof KINDS)[number];
-  /** The records above this zxid are meant. It is -1 if records would not help. */
+  /** A request asks for the records after this zxid, and its reply repeats it. It is -1 if no records are wanted. */
   readonly after: Zxid;
   /** How many bytes of those records the damaged member has already. A large record takes several replies. */
   readonly skip: number;
@@ -28,8 +33,12 @@ type Outgoing = Pick<RepairMessage, "kind" | "bytes"> & Partial<RepairMessage>;
 /** The last txn that a damaged member can read, and the last of those that it knows to be committed. */
 export const Claim = record("Claim", { readable: long, committed: long });
 const Footer = record("Footer", { length: int, kind: int, after: long, skip: int });
-/** An ordinary notification ends with the text of a configuration, which never has a zero byte. */
+/**
+ * Every repair message ends with these bytes. An ordinary notification cannot, because it ends with the text of a
+ * configuration, which never has a zero byte.
+ */
 const MAGIC = Buffer.from("\0repair1", "latin1");
+/** The offset of the version field in an election notification. */
 const VERSION_AT = 36;
 
 /** Appends a message to a notification. Servers that do not know such messages ignore the extra bytes. */
@@ -44,7 +53,10 @@ export function encodeStandalone(sid: number, message: Outgoing): Uint8Array {
   return withRepairMessage(asVersion1(encodeAbstention(sid)), message);
 }
 
-/** Version 1 of a notification has no configuration, so nobody mistakes the bytes that follow for one. */
+/**
+ * Converts a notification to version 1, which has no configuration, so that no receiver mistakes the bytes that follow
+ * for one.
+ */
 export function asVersion1(notification: Uint8Array): Uint8Array {
   const bytes = Buffer.from(notification.subarray(0, VERSION_AT + 4));
   bytes.writeInt32BE(1, VERSION_AT);

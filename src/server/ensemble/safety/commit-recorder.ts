@@ -20,8 +20,10 @@ export class CommitRecorder {
   readonly #ports: HostPorts;
   readonly #directory: string;
   #file: DiskFile | undefined;
+  /** The newest record. It is the same object as `#written` while there is nothing to write. */
   #wanted: CommitRecord;
   #written: CommitRecord;
+  /** The number of writes since the last flush. */
   #unsynced = 0;
   #cancel: (() => void) | undefined;
   #writing: Promise<void> | undefined;
@@ -35,6 +37,7 @@ export class CommitRecorder {
     this.#wanted = this.#written = { committed, committedChange };
   }
 
+  /** Schedules a write if the record has changed. `committedChange` is the last committed txn that changed a znode. */
   record({ committed, committedChange }: CommitRecord): void {
     if (committed !== this.#wanted.committed || committedChange !== this.#wanted.committedChange)
       this.#wanted = { committed, committedChange };
@@ -77,7 +80,7 @@ export class CommitRecorder {
           writer.writeZxid(committed);
           CHANGE_BOUNDS.write(writer, committedChange ?? { min: committed, max: committed });
         });
-        // Overwriting in place is atomic within one sector.
+        // The first write replaces the whole file. Later ones overwrite it in place, which is atomic within one sector.
         await (this.#file?.write(bytes, 0) ?? writeAtomically(disk, this.#directory, COMMITTED, bytes));
         this.#file ??= await disk.openWrite(pathIn(this.#directory, COMMITTED));
         this.#unsynced++;

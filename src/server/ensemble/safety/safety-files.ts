@@ -19,8 +19,12 @@ import type { FileContent } from "../../../storage/directory/staged-files.ts";
 const LINEAGE = "safety.lineage";
 
 /**
- * The files with which a member recognizes a leader that lacks acknowledged txns (decision 44). They hold no client
- * data. A file that is missing, damaged or out of date is ignored, which leaves the member as protected as Apache's.
+ * The files with which a member recognises a leader that lacks acknowledged txns
+ * (docs/internals/repair.md#the-evidence). `safety.lineage` has the member's *lineage*: its recent epochs, and the txn
+ * after which each began. `safety.committed` has the last txn that it knows to be committed.
+ *
+ * They hold no client data. A file that is missing, damaged or out of date is ignored, which leaves the member as
+ * protected as an Apache server is.
  */
 export class SafetyFiles {
   readonly #disk: Disk;
@@ -48,6 +52,8 @@ export class SafetyFiles {
   }: Epochs): Promise<StoredLineage & { readonly timing: LeaseTiming | undefined }> {
     const reader = await this.#read(LINEAGE);
     const lineage = reader === undefined ? NO_LINEAGE : readLineage(reader);
+    // The file names the server that wrote it, and that server's peers. If the present configuration does not list the
+    // author, the directory may have been copied from another ensemble.
     const [author, ...peers] = (reader?.remaining ? reader.readString() : null)?.split(" ") ?? [];
     const isListed = (address: string): boolean => this.#members.some((each) => addressOf(each) === address);
     const provenance = !author ? "unknown" : isListed(author) ? "member" : "non-member";
@@ -67,7 +73,10 @@ export class SafetyFiles {
     };
   }
 
-  /** Encodes the lineage. The file also records this server's address, its peers', and the timing of its promises. */
+  /**
+   * Encodes `safety.lineage`. The file also records the addresses of this server and its peers, and the settings on
+   * which the timing of its session leases depends.
+   */
   lineageFile(lineage: Lineage, { servers }: Members, timing?: LeaseTiming): FileContent {
     const own = [...servers, ...this.#members].find(({ id }) => id === this.#sid);
     const addresses = own ? [own, ...servers.filter((each) => each !== own)].map(addressOf) : [];
@@ -79,7 +88,10 @@ export class SafetyFiles {
     return { name: LINEAGE, bytes };
   }
 
-  /** Called when the data has become a leader's history, before its lineage is stored. */
+  /**
+   * Deletes `safety.standalone`, which notes that a standalone server has written txns into this directory. It is
+   * called before a lineage is stored, because the data has then become a leader's history.
+   */
   async removeStandaloneRecord(): Promise<void> {
     const record = pathIn(this.#directory, STANDALONE);
     if (this.#mayHaveStandalone && (await this.#disk.size(record)) !== undefined)

@@ -12,16 +12,19 @@ const Epoch = record("Epoch", { epoch: int, id: long });
  * That can happen when members with emptied or outdated disks have formed a quorum. If they went on serving, clients
  * would build new writes on data from which acknowledged ones are missing.
  *
- * The voter with the proof sends an *objection* on every tick, and each server that halts confirms it. This class plays
- * both parts. Nothing is stored, so the halt ends when that voter falls silent.
+ * The voter with the proof sends an *objection* on every tick, which names an epoch of that history. Each server that
+ * has this epoch in its *lineage*, the list of its recent epochs, halts and confirms the objection. This class plays
+ * both parts, and `RepairExchange` calls it. Nothing is stored, so the halt ends when that voter falls silent.
  */
 export class SafetyHalt {
   readonly #context: RepairContext;
+  /** The objection that this member has last sent to all others. */
   #announced: EpochName | undefined;
   /** For how many more ticks this member stays halted by another voter's objection. */
   #objectionTicks = 0;
   /** For how many more ticks another member's confirmation of this member's objection is valid. */
   #confirmationTicks = 0;
+  /** Whether this member was *staying out* at the last tick, which means that it refuses to join the elected leader. */
   #wasOut = false;
   #logged = { state: "", atMs: 0 };
 
@@ -41,7 +44,8 @@ export class SafetyHalt {
   }
 
   /**
-   * Replies to a vote with this member's objection, because a member that has just started must halt before it elects.
+   * Replies to a vote with this member's objection, if another member has confirmed it. The sender may have just
+   * started, and must halt before it elects a leader.
    */
   voteReceived(from: number): void {
     if (this.#confirmationTicks > 0) this.#send(from, "objection", this.#objection);
@@ -92,6 +96,7 @@ export class SafetyHalt {
     return memberOf(this.#context.machine.view.committed, sid)?.peerType === "participant";
   }
 
+  /** Publishes the halt in this member's status, and logs it. `server` is the voter that objects. */
   #show(server: number, detail: string): void {
     const { lineage } = this.#context.machine;
     lineage!.halt = { state: "halted", reason: "committed-txns-missing", server, detail };

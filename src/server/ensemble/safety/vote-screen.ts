@@ -37,6 +37,7 @@ interface Sender {
   readonly history: History;
   /** The notification, until it is passed on to the state machine. */
   held?: NotificationReceived | undefined;
+  /** Whether the sender's vote is discarded (`#ignores`). */
   isIgnored?: boolean;
   /** Positive while the sender is known to be looking for a leader. */
   lookingTicks: number;
@@ -65,6 +66,10 @@ interface Claim {
  * A vote for a candidate that may lack acknowledged txns is held back while a running voter has those txns. That
  * voter's {@link Claim} says so. A write that two of three voters have stored would otherwise be lost if one of them is
  * emptied and elects the third, while the other is damaged or abstains.
+ *
+ * A *history* is a summary of a server's data, and `relationOf` compares two of them. An *abstention* is a vote that no
+ * election counts. A member is *empty* if no znode has ever been changed in its history, and *damaged* if it cannot
+ * read all of its files. `RepairExchange` shows this class every vote that arrives or leaves.
  */
 export class VoteScreen {
   readonly #context: RepairContext;
@@ -87,7 +92,7 @@ export class VoteScreen {
   outgoing(to: number, payload: Uint8Array, request: Uint8Array | undefined): Uint8Array {
     const { history, role, sid, lineage } = this.#context.machine;
     const sender = this.#senders.get(to);
-    // After a rejection, a server of unknown history gets no vote either.
+    // Once this member has refused to follow another history, it gives no vote to a server whose history is unknown.
     const isExcluded = sender === undefined ? lineage!.rejection !== undefined : this.#isApart(sender);
     if (request !== undefined && !isExcluded) return request;
     const vote = role === null && isExcluded ? abstention(sid, decodeNotification(payload)) : payload;
@@ -105,8 +110,8 @@ export class VoteScreen {
   admits(input: NotificationReceived, vote: ElectionVote, message: RepairMessage | undefined): boolean {
     const { machine, step } = this.#context;
     const { from } = input;
-    // An empty notification (`encodeAbstention`) has no history. If it were recorded, its sender would pass for Apache,
-    // which gets no deadline as a successor.
+    // The notification of `encodeAbstention` carries no history, and is passed on without being recorded. Otherwise its
+    // sender would pass for an Apache server, and would get no deadline when it is chosen as the next leader.
     if (message === undefined && vote.state === "observing" && vote.leader === from) {
       step(input);
       return false;
@@ -138,6 +143,8 @@ export class VoteScreen {
   #withdrawSupport(claim: Claim, before: Claim | undefined): void {
     const { step } = this.#context;
     if (claim.zxid === before?.zxid && claim.epoch === before.epoch) return;
+    // A damaged voter's claim goes to the state machine, which restarts an election that is about to choose a leader
+    // without that txn. For an intact voter's claim, the votes that have already been passed on are examined here.
     if (claim.epoch === undefined) step({ kind: "candidateRequired", zxid: claim.zxid });
     else
       for (const { held, vote } of this.#senders.values())
@@ -182,7 +189,8 @@ export class VoteScreen {
   }
 
   tick(): void {
-    // Nobody repeats a vote to a member that has chosen its leader, so silence means nothing until that attempt ends.
+    // Nobody repeats a vote to a member that has chosen its leader. Claims therefore do not expire while this member
+    // tries to join that leader, because their voters may still be running.
     const isJoining = this.#context.machine.role?.isServing === false;
     for (const sender of this.#senders.values()) {
       sender.lookingTicks--;
@@ -231,7 +239,8 @@ export class VoteScreen {
     const isLooking = vote.state === "looking";
     if (isLooking && (this.#wouldReplaceData(history, own) || this.#isSuspectMinority(history, own)))
       return true;
-    // An empty member fits any history, so it sides with the members against data from elsewhere.
+    // An empty member is compatible with any history. If the sender's data was written outside this configuration, it
+    // is therefore compared with the data of the other members too, so that it cannot win by this member's vote.
     const sides = isEmpty(own) && history.provenance === "non-member";
     const others = sides ? [...this.#senders.values()].map((each) => each.history) : [];
     const apart = ["foreign", "diverged", ...(isLooking ? ["conflicting"] : [])];
@@ -316,6 +325,8 @@ export class VoteScreen {
     if (this.#respond(sender)) step({ kind: "revote" });
     else if (this.#hasLeftRound(sender, before))
       step({ kind: "revote", ifSupporting: machine.sid, ifBeforeRound: sender.vote.electionEpoch });
+    // The new history can change which of the earlier votes count. This member votes again if it supports a server
+    // whose vote is now discarded.
     for (const [ifSupporting, each] of this.#senders) {
       if (!this.#ignores(each)) continue;
       each.isIgnored = true;
@@ -352,18 +363,22 @@ export class VoteScreen {
     const { history: own, lineage, view, server } = this.#context.machine;
     if (own === undefined || this.#wouldReplaceData(history, own)) return false;
     const relation = relationOf(own, history);
+    // This member has less data but could win, so it yields: it votes with an epoch below the other server's.
     if (relation === "behind") {
       lineage!.yieldedEpoch = supersedes(history, own) ? 0 : Math.max(0, history.currentEpoch - 1);
       return true;
     }
     const apart = new Set([...this.#senders].filter(([, each]) => this.#isApart(each)).map(([each]) => each));
+    // This member refuses to join if the two histories have diverged, or if the other data is another ensemble's and
+    // its servers have a leader or could elect one.
     const isOutvoted =
       relation === "foreign" && (vote.state !== "looking" || containsAllQuorums(view, apart));
     if (relation !== "diverged" && !isOutvoted) return false;
     const rejection = isOutvoted
       ? otherEnsemble(own, history)
       : aheadOfEnsemble(own, history, changesOnly(own).committed, true);
-    // The other server has not left an epoch of this history, so it is the one to object.
+    // A rejection names the epochs that only the other history has. If there are none, the other server has never left
+    // this member's history, and it is for that server to object to this one.
     if (rejection.epochs.length === 0) return false;
     lineage!.rejection = rejection;
     // This member may have begun to serve read-only, which a new search ends.

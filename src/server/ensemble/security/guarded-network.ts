@@ -26,10 +26,17 @@ type Serve = (link: NetLink) => NetLinkHandler;
 /** Aborts an unfinished handshake. With a reason, that counts as its failure; without one, nothing is reported. */
 type Cancel = (reason?: string) => void;
 
-/** Unfinished handshakes on one port. The oldest makes room for a new one, so idle connections lock nobody out. */
+/**
+ * The limit for unfinished handshakes on one port. The oldest is closed to make room for a new one, so that idle
+ * connections cannot lock a server out.
+ */
 const HANDSHAKES_MAX = 256;
 
-/** A network whose users see a link only after its handshake has succeeded. It works over TCP, TLS and memory. */
+/**
+ * Wraps a network between servers, so that its users see a link only after a *handshake* on it has succeeded, such as a
+ * SASL login or the check of the peer's identity. `QuorumSecurity` provides the handshakes. The wrapped network may use
+ * TCP, TLS or memory.
+ */
 export class GuardedNetwork implements Network {
   readonly #options: GuardedNetworkOptions;
 

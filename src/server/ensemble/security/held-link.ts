@@ -12,8 +12,9 @@ export class LinkEndedError extends Error {
 }
 
 /**
- * A link whose peer has not been admitted yet. It collects the incoming bytes, so that a handshake can be written as
- * a sequence of reads. After {@link release} it only forwards.
+ * A link to another server that `GuardedNetwork` holds back until that peer has been authenticated and admitted. It
+ * collects the incoming bytes, so that a handshake can be written as a sequence of reads. After {@link release}, it
+ * only forwards the link's events.
  */
 export class HeldLink implements NetLinkHandler {
   readonly link: NetLink;
@@ -52,7 +53,10 @@ export class HeldLink implements NetLinkHandler {
     this.#wake();
   }
 
-  /** Waits until `inspect` returns a value. It is called whenever something has happened, and consumes no bytes. */
+  /**
+   * Waits until `inspect` returns a value for the unread bytes, and consumes none of them. `inspect` is called again
+   * when bytes arrive, when the link closes, and after {@link wake}.
+   */
   async peek<T>(inspect: (bytes: Buffer) => T | undefined): Promise<T> {
     for (;;) {
       if (this.#failure !== undefined) throw this.#failure;

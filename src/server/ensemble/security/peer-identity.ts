@@ -1,3 +1,5 @@
+// Compares the identity that another server has proved with the `server.N` lines of the configuration
+// (docs/internals/security.md#server-identities).
 import { canonicalHost } from "../../../base/certificate-hosts.ts";
 import type { QuorumView } from "../../../core/quorum/quorum-view.ts";
 import { isWildcardHost } from "../wildcard-hosts.ts";
@@ -37,7 +39,8 @@ export function principalRejection(
 ): string | undefined {
   const its = `its principal ${JSON.stringify(principal)}`;
   const host = SERVICE_PRINCIPAL.exec(principal)?.[1];
-  // A missing host once let every user of the realm join (CVE-2023-44981).
+  // Apache once skipped the check for a principal without a host, which let every user of the realm join
+  // (CVE-2023-44981).
   if (host === undefined) return `${its} does not have the form service/host@REALM`;
   if (!hostsOf(view).map(nameOf).includes(canonicalHost(host)))
     return `${its} names a host that is in no server.N line`;
@@ -47,7 +50,7 @@ export function principalRejection(
   return falseClaim(sid, hosts, its);
 }
 
-/** The line for a peer whose `credential` belongs to another host than the server that it claims to be. */
+/** The log message for a peer whose `credential` belongs to another host than the server that it claims to be. */
 export function falseClaim(sid: number, hosts: readonly string[], credential: string): string {
   return `it claims to be server ${sid} (${hosts.join(", ")}), but ${credential} belongs to another host`;
 }

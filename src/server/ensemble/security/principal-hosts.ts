@@ -1,6 +1,9 @@
 import { canonicalHost as normalized } from "../../../base/certificate-hosts.ts";
 
-/** The canonical names of the members' hosts, for `kerberos.canonicalizeHostNames`. */
+/**
+ * Keeps the canonical DNS names of the members' hosts. With `kerberos.canonicalizeHostNames`, a server's Kerberos
+ * principal has that name, and not the alias that its `server.N` line may have.
+ */
 export class PrincipalHosts {
   readonly #lookUp: (host: string) => Promise<string>;
   readonly #names = new Map<string, string>();
@@ -27,6 +30,7 @@ export class PrincipalHosts {
 
   async #update(host: string): Promise<void> {
     const name = await this.#lookUp(host);
+    // A failed lookup returns the host itself, which must not replace a name that was found earlier.
     if (name !== host || !this.#names.has(host)) this.#names.set(host, normalized(name));
     this.#pending.delete(host);
   }

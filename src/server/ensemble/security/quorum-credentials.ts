@@ -13,7 +13,9 @@ import { ExitCode, ServerFailure } from "../../startup/exit-code.ts";
 /** The keys and logins with which servers identify each other. Each is absent unless it is configured. */
 export interface QuorumCredentials {
   tls?: TlsEndpoint;
+  /** Checks the SASL logins of the servers that dial this one. */
   acceptors?: SaslAcceptors;
+  /** Logs in at the servers that this one dials. */
   initiators?: SaslInitiators;
 }
 
@@ -40,7 +42,10 @@ export async function openCredentials(config: Config, ports: HostPorts): Promise
   }
 }
 
-/** Whether the ports for other servers speak TLS. Without a key, a unified port is an ordinary plain port. */
+/**
+ * Whether the ports for other servers accept TLS. With `portUnification` they accept both TLS and plain connections,
+ * but only plain ones if no key store is configured.
+ */
 export function acceptsTls({ ensemble, tls }: Config): boolean {
   if (!ensemble.isDistributed) return false;
   return ensemble.hasTls || (ensemble.isPortUnified && tls.quorum.keyStoreLocation !== null);

@@ -24,8 +24,9 @@ import { logIn } from "./sasl-dialogue.ts";
 type Ports = HostPorts & { readonly network: Network };
 
 /**
- * TLS and SASL between servers, as two networks that hand out admitted links only. From the bottom up a link is TCP,
- * then TLS, then the SASL exchange, then the check of the server id. A server with neither does not load this folder.
+ * Provides TLS and SASL between servers. It gives `MemberNetwork` one network for elections and one for learners, and
+ * both hand out a link only after its peer has been admitted. A link begins with TCP, followed by TLS, the SASL
+ * exchange and the check of the server id. A server with neither TLS nor SASL does not load this folder.
  */
 export class QuorumSecurity {
   readonly #config: Config;
@@ -68,7 +69,10 @@ export class QuorumSecurity {
     });
   }
 
-  /** The network for elections. It sends the initial message itself, because that comes before the login. */
+  /**
+   * The network for elections. It sends the initial message, in which the dialler names its id and address, because the
+   * protocol puts that message before the login.
+   */
   electionNetwork(initialMessage: () => Uint8Array): Network {
     return new GuardedNetwork({
       ...this.#shared,
@@ -89,7 +93,10 @@ export class QuorumSecurity {
     });
   }
 
-  /** Identities are compared with these configurations from now on. */
+  /**
+   * Compares identities with these configurations from now on. A peer that was admitted before they listed its id is
+   * checked again, and its link is closed if it fails.
+   */
   setView(view: QuorumView): void {
     this.#view = view;
     this.#authorizer.review((held, reason) => {
@@ -110,6 +117,7 @@ export class QuorumSecurity {
     );
   }
 
+  /** Logs in at the server on `host` if SASL is configured. `preamble` is sent first in either case. */
   async #logIn(held: HeldLink, host: string, preamble?: Uint8Array): Promise<void> {
     const { kerberosServicePrincipal } = this.#config.ensemble.sasl;
     if (this.#principalHosts !== undefined) await this.#principalHosts.refresh([host]);

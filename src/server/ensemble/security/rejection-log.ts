@@ -2,9 +2,13 @@ import type { Clock, Log } from "../../../base/ports.ts";
 
 const PERIOD_MS = 60_000;
 const INTERRUPTIONS_UNTIL_LOGGED = 5;
+/** Further messages in one period are dropped, so that strangers can fill neither the log nor the memory. */
 const LINES_PER_PERIOD_MAX = 256;
 
-/** A rejected server retries constantly, so each reason is logged once a minute for each host. */
+/**
+ * Logs the connections between servers that TLS or SASL has rejected. A rejected server retries constantly, so each
+ * reason is logged only once a minute for each host.
+ */
 export class RejectionLog {
   readonly #log: Log;
   readonly #clock: Clock;
@@ -16,7 +20,10 @@ export class RejectionLog {
     this.#clock = clock;
   }
 
-  /** This server has rejected a connection from `remote`, an `address:port`. */
+  /**
+   * This server has rejected a connection from `remote`, an `address:port`. The rejection is logged when it has
+   * occurred `loggedAtCount` times in the period.
+   */
   rejected(remote: string, reason: string, loggedAtCount = 1): void {
     const host = remote.replace(/:\d+$/, "");
     this.#warn(remote, `refused a server connection from ${host}: ${reason}`, loggedAtCount);

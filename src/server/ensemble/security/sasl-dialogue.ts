@@ -9,9 +9,11 @@ const TOO_LONG = `the SASL exchange did not end after ${CHALLENGES_MAX} challeng
 const NO_TOKEN = new Uint8Array(0);
 
 /**
- * Logs in at the server that was dialed. Both mechanisms also prove that the other side knows the secret.
+ * Logs in by SASL at the server that was dialed. With both Kerberos and DIGEST-MD5, the exchange also proves that the
+ * other server knows the secret.
  *
- * @param preamble is sent together with the first token, so that the peer does not take a slow KDC for "no login"
+ * @param preamble is sent only once the first token is ready. A peer that does not require SASL could otherwise
+ *   conclude from the wait for a slow KDC that no login follows.
  * @throws Error with one line that says why the login failed
  */
 export async function logIn(
