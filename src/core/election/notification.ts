@@ -31,16 +31,20 @@ export function encodeNotification(vote: Omit<ElectionVote, "version">, config: 
   return writer.take(0);
 }
 
-/** A valid notification that no server counts: an observer's, in the 40-byte format that has no configuration. */
+/**
+ * Encodes a valid notification that no server counts as a vote: an observer's, in the 40-byte format that has no
+ * configuration. Menagerie appends its own messages to it, so that Apache servers read and ignore them.
+ */
 export function encodeAbstention(sid: number): Uint8Array {
   const vote = { state: "observing", leader: sid, zxid: ZXID_ZERO, electionEpoch: 0, peerEpoch: 0 } as const;
   return encodeNotification(vote, new Uint8Array(0)).subarray(0, BYTES_3_4_6);
 }
 
 /**
- * Reads a payload of any age: 28 bytes before 3.4, 40 in 3.4.6, else with a version, and from version 2 on with a
- * configuration. Throws JuteError, or RangeError for numbers that no server sends; the notification is then to be
- * dropped.
+ * Reads a notification in the format of any ZooKeeper version. It has 28 bytes before 3.4, and 40 bytes in 3.4.6. Later
+ * formats have a version field, and from version 2 on also a configuration.
+ *
+ * @throws JuteError, or RangeError for numbers that no server sends. The caller must then drop the notification.
  */
 export function decodeNotification(payload: Uint8Array): Notification {
   if (payload.length < BYTES_MIN) throw new RangeError(`a notification of ${payload.length} bytes`);
@@ -59,7 +63,10 @@ export function decodeNotification(payload: Uint8Array): Notification {
   return { state, leader, zxid, electionEpoch, peerEpoch, version, config };
 }
 
-/** The state of a notification's sender, or undefined if it is invalid. The rest is not validated. */
+/**
+ * Returns the state of a notification's sender, or undefined if the payload has no valid state. The other fields are
+ * not validated.
+ */
 export function stateIn(payload: Uint8Array): PeerState | undefined {
   return payload.length < BYTES_MIN ? undefined : PEER_STATES[new JuteReader(payload).readInt()];
 }

@@ -1,5 +1,9 @@
 import type { ElectionVote } from "./vote.ts";
 
+/**
+ * A reply that `FastLeaderElection` is about to send: `vote` goes to server `to`, in answer to its notification
+ * `query`.
+ */
 export interface ElectionReply {
   readonly to: number;
   readonly query: ElectionVote;
@@ -21,6 +25,7 @@ export class ElectionReplyLimit {
     this.#intervalMs = intervalMs;
   }
 
+  /** Whether the reply may be sent now. If so, it is recorded as sent. */
   allows({ to, query, vote }: ElectionReply, nowMs: number): boolean {
     const key = `${keyOf(query)} ${keyOf(vote)}`;
     const last = this.#last.get(to);

@@ -5,6 +5,7 @@ import { agree, type ElectionVote, NO_VOTE } from "./vote.ts";
 
 /**
  * Explains to an operator why a search has found no leader: which quorums are missing, and how each voter has voted.
+ * `zab/roles.ts` logs the text at intervals while a search lasts.
  *
  * @param received the last vote of each voter that is not silent
  */
@@ -30,6 +31,7 @@ export function describeSearch(search: ElectionRound, received: ReadonlyMap<numb
   ].join("; ");
 }
 
+/** Whether the vote names a candidate. A non-voter names none, and a server that *abstains* sends the zxid -1. */
 function isCast({ leader, zxid }: ElectionVote): boolean {
   return leader !== NO_VOTE && zxid !== ZXID_NONE;
 }
@@ -40,8 +42,8 @@ function describeVote(vote: ElectionVote, voters: ReadonlySet<number>): string {
   if (leader === NO_VOTE) return "is not a voter in its own configuration";
   const candidate = `server ${leader}${voters.has(leader) ? "" : ", which is not a voter here"}`;
   if (state !== "looking") return `${state === "following" ? "follows" : "observes"} ${candidate}`;
-  // A leader that has stepped down abstains too, but only briefly. By the time that a search is reported, an abstention
-  // has another cause.
+  // The text points to the sender's log. A leader that has stepped down abstains too, but only briefly, so an
+  // abstention that lasts until a search is reported has a cause that the operator must look up.
   if (zxid === ZXID_NONE) return "abstains (its own log has the reason)";
   const history = zxid < 0 ? "" : `zxid 0x${zxidToHex(zxid)}, `;
   return `votes for ${candidate} (${history}round ${electionEpoch})`;

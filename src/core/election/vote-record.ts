@@ -4,7 +4,10 @@ import { beats, type Candidate, type ElectionVote, NO_VOTE } from "./vote.ts";
 /** A search can last for days, so only each voter's latest changes of vote are kept. */
 const VOTES_PER_VOTER_MAX = 4;
 
-/** Records the votes that one server sees during a search, to explain the result in a single line. */
+/**
+ * Records the votes that one server sees during a search, to explain the result in a single line. The line is for
+ * operators, and the election does not depend on it.
+ */
 export class VoteRecord {
   readonly #voters: ReadonlySet<number>;
   readonly #votes = new Map<number, readonly string[]>();

@@ -10,15 +10,18 @@ export const NO_VOTE = -(2 ** 63);
 
 /** The leader that a server proposes or already follows. */
 export interface ElectionVote {
-  /** sid, or {@link NO_VOTE}. */
+  /** The id of the candidate or leader, or {@link NO_VOTE}. */
   readonly leader: number;
   /** Last zxid of `leader`. */
   readonly zxid: Zxid;
-  /** The round of the election that it belongs to. */
+  /** The round of the election that the vote belongs to. It has nothing to do with Zab's epochs. */
   readonly electionEpoch: number;
   /** currentEpoch of `leader`. */
   readonly peerEpoch: number;
-  /** The format of the notification: 0 before ZooKeeper 3.4.6, then 1 or 2. Votes of the current round have 0. */
+  /**
+   * The format of the notification: 0 before ZooKeeper 3.4.6, then 1 or 2. A vote that this server creates, or counts
+   * in its current round, has 0.
+   */
   readonly version: number;
   /** The state of the sender. */
   readonly state: PeerState;
@@ -35,8 +38,10 @@ export function beats(challenger: Candidate, holder: Candidate, weightOf: (sid: 
 }
 
 /**
- * Two votes count for the same leader (quorum-protocol 2.6). Members of a working ensemble may differ in zxid and
- * round, and those before 3.4.6 in the epoch too (ZOOKEEPER-1732, ZOOKEEPER-1805).
+ * Whether two votes count for the same leader (quorum-protocol 2.6). If either sender is still looking, the votes must
+ * match in every detail. Servers that already lead or follow may have joined at different times, so their zxids and
+ * rounds are not compared. Nor are their epochs if only one of them uses the format of before 3.4.6. A stricter
+ * comparison would keep a restarted server from finding their quorum (ZOOKEEPER-1732, ZOOKEEPER-1805).
  */
 export function agree(a: ElectionVote, b: ElectionVote): boolean {
   if (a.leader !== b.leader) return false;
