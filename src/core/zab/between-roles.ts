@@ -5,12 +5,14 @@ import type { JobDone } from "./peer-io.ts";
 const NEVER = Number.POSITIVE_INFINITY;
 
 /**
- * Manages the interval between two roles, and before the first.
+ * Manages the interval between two roles of a member (leading, following or observing), and before the first. `Roles`
+ * starts the next election or role only when {@link finish} returns true.
  *
  * A server must vote with everything it has logged, committed or not (ZOOKEEPER-2845). The old leader may have
  * committed a txn on the strength of this server's ACK without the COMMIT ever arriving here, and a vote without that
  * txn could elect a leader that lacks it. So all appended txns are flushed and applied to the tree before the server
- * continues. While clients are held, applying them waits until the next leader's history is known (`client-hold.ts`).
+ * continues. If the member keeps its clients connected through the election (`client-hold.ts`), applying them waits
+ * until the next leader's history is known, because those clients must not see a txn that is then truncated.
  */
 export class BetweenRoles {
   readonly #context: PeerContext;
@@ -40,7 +42,10 @@ export class BetweenRoles {
     return !this.#context.isDiskIdle || this.#isReloading;
   }
 
-  /** Whether a snapshot must be written first: the server is now a voter, but has unlogged txns from observing. */
+  /**
+   * Whether a snapshot must be written first. An observer without a log has applied txns that are not on its disk. Once
+   * it is a voter, it must not vote with those txns or count towards a quorum while a crash could lose them.
+   */
   get mustInstall(): boolean {
     return this.#context.hasUnlogged && this.#context.learnerType === "participant";
   }
@@ -59,6 +64,7 @@ export class BetweenRoles {
   finish(): boolean {
     const context = this.#context;
     if (this.#isDiskAwaited) return false;
+    // The tree does not match the disk, for example because the role ended in the middle of a synchronisation.
     if (context.isDatabaseLost) {
       this.#isReloading = true;
       context.job({ kind: "reload" });
@@ -70,6 +76,7 @@ export class BetweenRoles {
       return false;
     }
     const tail = this.#tail ?? [];
+    // A hold on the clients takes the txns and applies them later. Without a hold, they are applied now.
     if (!context.hold.defer(tail)) for (const { bytes } of tail) context.database.replay(bytes);
     context.noteLoggedReconfig();
     this.#tail = [];

@@ -30,7 +30,10 @@ export interface HoldingMember {
 export interface Term {
   readonly leaderSid: number;
   readonly epoch: number;
-  /** The id from the lineage, which changes only with an election. 0 if the leader has none. */
+  /**
+   * The id of the epoch in the lineage (`lineage/lineage.ts`), which changes only with an election. It is 0 if the
+   * leader keeps no lineage.
+   */
   readonly id: number;
   /** Whether the epoch certainly began with an election: this member leads it, or follows Apache directly. */
   readonly isElected: boolean;
@@ -41,13 +44,14 @@ const JOIN_ROUND_TRIPS = 9;
 const NEVER = Number.POSITIVE_INFINITY;
 
 /**
- * Carries a member's clients from one role to the next, so that they do not notice an election. `pipeline/hold/` keeps
- * the clients; this class decides whether their state can still be trusted.
+ * Carries a member's clients from one role to the next, so that they do not notice an election. This is called a
+ * *hold*: the connections, sessions and watches stay, but the clients get no output. `pipeline/hold/` keeps the
+ * clients; this class decides whether their state can still be trusted.
  *
  * A held client must see nothing but a delay. Its output is withheld until the member serves again, because until then
  * a leader may still truncate the txns from which that output was made. And every txn must be applied through the held
  * clients, so that it fires their watches and answers their writes. If either cannot be ensured, {@link release} closes
- * the connections. Decision 45 has the safety argument.
+ * the connections. docs/internals/leader-changes.md#why-the-client-pause-is-safe has the argument (decision 45).
  */
 export class ClientHold {
   readonly #member: HoldingMember;
@@ -111,8 +115,10 @@ export class ClientHold {
   }
 
   /**
-   * Restarts the time limits of the hold, but not the leases. It is called while a quorum is connected to a new leader
-   * that does not serve yet. No other member could serve the clients then, so closing them would gain nothing.
+   * Restarts the time limits of the hold, but not the sessions' leases, which limit how long a client stays connected
+   * without the leader's confirmation (docs/internals/session-leases.md). It is called while a quorum is connected to a
+   * new leader that does not serve yet. No other member could serve the clients then, so closing them would gain
+   * nothing.
    */
   renew(): void {
     this.#renewedMs = this.#member.now.elapsedMs;
@@ -199,6 +205,7 @@ export class ClientHold {
     this.#term = term;
     if (!this.#isConsistent()) return;
     const member = this.#member;
+    // Unless an election lies between the two terms, a write that is submitted again could be applied twice.
     if (before === undefined || !isLaterTerm(term, before))
       this.release("this server has rejoined its leader, which may still process its earlier requests");
     else if (server.role === "leader" && !member.options.ensemble.leaderServes)

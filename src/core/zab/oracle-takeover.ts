@@ -8,15 +8,18 @@ import type { Role } from "./role.ts";
 const ACCEPT_THE_LOSS = "If its data is lost permanently, restart this server to go on without those writes";
 
 /**
- * Decides whether a server that is looking for a leader may elect itself with the oracle's grant. The oracle knows
+ * Decides whether a server that is looking for a leader may elect itself. In an ensemble of two voters, an *oracle*
+ * (`oracle.ts`) can *grant* one of them the right to work while the other, its *partner*, is absent. The oracle knows
  * which machine is alive, but not which one has all writes. So the server declines when it has evidence that it is
- * behind.
+ * behind, because it would serve without acknowledged writes. `Roles` calls {@link attempt} each time that the oracle's
+ * file has been read.
  */
 export class OracleTakeover {
   readonly #context: PeerContext;
   readonly #oracle: Oracle;
   readonly #election: FastLeaderElection;
   #hasSearched = false;
+  /** Whether the role that is about to begin comes from {@link attempt}, and not from an ordinary election. */
   #isTakingOver = false;
   /** Whether this server has lost a leader while catching up with it, and so knows that it may lack committed txns. */
   #wasSyncInterrupted = false;

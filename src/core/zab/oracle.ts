@@ -27,9 +27,10 @@ const QUERIES_PER_TICK = 4;
 const NEVER = Number.POSITIVE_INFINITY;
 
 /**
- * The failure detector of an ensemble with two voters (`oraclePath`, quorum-protocol 2.9). While the other voter, the
- * partner, is absent, a grant of the oracle substitutes for its vote. The host reads the file; this class decides when
- * to query it and whether a result counts. `docs/guides/ensemble.md` explains the rules and the risks that remain.
+ * The failure detector of an ensemble with two voters (`oraclePath`, quorum-protocol 2.9). The *oracle* is a file by
+ * which something outside the ensemble can *grant* this server the right to work alone. While the other voter, the
+ * *partner*, is absent, a grant substitutes for its vote. The host reads the file; this class decides when to query it
+ * and whether a result counts. `docs/guides/ensemble.md` explains the rules and the risks that remain.
  */
 export class Oracle {
   readonly #member: OracleMember;
@@ -61,7 +62,10 @@ export class Oracle {
     return this.#isGranted && this.#member.nowMs >= this.#absentFromMs;
   }
 
-  /** An old grant expires, because the file may be on a device that has stopped responding. */
+  /**
+   * Whether the last reading of the file was a grant, and is recent. An old grant expires, because the file may be on a
+   * device that has stopped responding.
+   */
   get #isGranted(): boolean {
     const { nowMs, syncLimitMs } = this.#member;
     return this.#granted !== undefined && nowMs - this.#granted.queriedAtMs <= syncLimitMs;
@@ -110,7 +114,10 @@ export class Oracle {
     return this.isSubstituting && this.#lacksOnlyPartner(quorumSystemsOf(this.#member.view), sids);
   }
 
-  /** Like {@link completes}, but also true while the partner is still being waited for. */
+  /**
+   * Like {@link completes}, but also true while the partner is still being waited for. The leader uses it to keep
+   * confirming sessions during that wait.
+   */
   willComplete(sids: ReadonlySet<number>): boolean {
     return this.#isGranted && this.#lacksOnlyPartner(quorumSystemsOf(this.#member.view), sids);
   }
@@ -133,8 +140,9 @@ export class Oracle {
   }
 
   /**
-   * Like {@link completes}, but the grant must come from a later query than the first `queries` ones. If only such a
-   * query is missing, it is requested.
+   * Like {@link completes}, but the grant must have been read by a query that came after the first `queries` ones. If
+   * only such a query is missing, it is requested. A sync needs this, because an older grant may have been withdrawn
+   * before the sync arrived.
    */
   confirmsAfter(queries: number, sids: ReadonlySet<number>): boolean {
     if (!this.completes(sids)) return false;

@@ -1,3 +1,6 @@
+// Encodes and decodes the packets between a leader and its learners. Menagerie's additions to Apache's packets are
+// listed in docs/internals/zab.md#additions-to-apaches-messages. Among them is the *lineage*, a summary of a server's
+// epochs by which a learner detects a leader that lacks committed txns (`lineage/lineage.ts`).
 import { JuteError, JuteReader } from "../../protocol/jute-reader.ts";
 import { JuteWriter } from "../../protocol/jute-writer.ts";
 import { int64, vector } from "../../protocol/record.ts";
@@ -35,13 +38,16 @@ export const PacketType = Object.freeze({
   LEADERINFO: 17,
   ACKEPOCH: 18,
   INFORMANDACTIVATE: 19,
-  /** Menagerie only: the leader's offer of a transfer, and a follower's reply. */
+  /** Menagerie only: the leader's offer to transfer its leadership, and a follower's reply (`transfer/`). */
   SUCCESSION: 64,
   /** Menagerie only: the leader steps down and names its successor. */
   HANDOVER: 65,
-  /** Menagerie only: a learner's request for a transfer, and the leader's reply if none follows. */
+  /** Menagerie only: a learner's request for a transfer, and the leader's reply if it names no successor. */
   TRANSFER: 66,
-  /** Menagerie only: the leader's query before sessions expire or leases are extended, and a follower's reply. */
+  /**
+   * Menagerie only: the leader's query before sessions expire or leases are extended, and a follower's reply
+   * (`leases/`).
+   */
   LEASE: 67,
   /** Menagerie only: a learner's reply to LEADERINFO if it cannot follow. */
   DECLINE: 80,
@@ -168,7 +174,10 @@ export function encodeDecline(reason?: SafetyReason): Packet {
   );
 }
 
-/** Encodes a PING that carries the leader's lineage and last change. Earlier versions ignore the data. */
+/**
+ * Encodes a PING that carries the leader's lineage and the last txn that has changed a znode. Earlier versions ignore
+ * the data.
+ */
 export function encodeLineagePing(zxid: Zxid, lineage: Lineage, lastChange: ChangeBounds): Packet {
   const writer = new JuteWriter(64);
   writeLineage(writer, lineage);
@@ -189,7 +198,12 @@ export function encodeAckEpoch(lastZxid: Zxid, currentEpoch: number, lost?: Zxid
   return encodeDurable(PacketType.ACKEPOCH, lastZxid, writer.bytes());
 }
 
-/** Encodes a FOLLOWERINFO or OBSERVERINFO. Apache and earlier versions ignore the bytes of the two flags. */
+/**
+ * Encodes a FOLLOWERINFO or OBSERVERINFO. Apache and earlier versions ignore the bytes of the two flags.
+ *
+ * @param holdsClients whether the learner has kept its clients connected (`client-hold.ts`), which a snapshot would end
+ * @param makesPromises whether the learner replies to LEASE
+ */
 export function encodeLearnerInfo(
   type: number,
   acceptedEpoch: number,
@@ -217,14 +231,18 @@ const KNOWS_BULK_WRITES = 1;
 const REPLIES_TO_STATUS_MESSAGES = 2;
 const ASKS_CONSENT = 4;
 
-/** The UPTODATE that tells a Menagerie learner that it may forward bulk writes and send status messages. */
+/**
+ * The UPTODATE for a Menagerie learner. It says that the learner may forward bulk writes
+ * (docs/internals/bulk-operations.md) and send status messages (`failure-detection/status-message.ts`), and that the
+ * leader sends LEASE before it expires sessions.
+ */
 export const UPTODATE_BULK_PACKET: Packet = encode(
   PacketType.UPTODATE,
   ZXID_NONE,
   Uint8Array.of(0, 0, 0, KNOWS_BULK_WRITES | REPLIES_TO_STATUS_MESSAGES | ASKS_CONSENT),
 );
 
-/** The same from a leader with `apacheTiming`. */
+/** The UPTODATE for a Menagerie learner from a leader with `apacheTiming`, which expires sessions without LEASE. */
 export const UPTODATE_NO_CONSENT_PACKET: Packet = encode(
   PacketType.UPTODATE,
   ZXID_NONE,
@@ -277,7 +295,7 @@ export interface DecodedLearnerInfo {
   readonly protocolVersion: number;
   /** The version of the learner's configuration, or 0 if it sent none. */
   readonly configVersion: Zxid;
-  /** Whether the learner holds clients through this change of leader. */
+  /** Whether the learner has kept its clients connected through this change of leader (`client-hold.ts`). */
   readonly holdsClients: boolean;
 }
 

@@ -3,7 +3,7 @@ import { Summary } from "../../base/summary.ts";
 /** Limits the per-learner metrics, which servers outside the configuration could otherwise grow without bound. */
 const LEARNERS_MAX = 1000;
 
-/** Why a leader keeps sessions beyond their timeout. */
+/** Why a leader keeps sessions beyond their timeout. `leases/expiry-waits.ts` describes each reason. */
 export type ExpiryWait = "election" | "interruption" | "quorum" | "member";
 
 /**
@@ -43,7 +43,10 @@ export class PeerStats {
     /** From proposing a txn to a quorum of acknowledgements. */
     quorum_ack_latency: new Summary(),
   };
-  /** The outcomes for the clients that were held during elections. Apache has no such metrics. */
+  /**
+   * The outcomes of the *holds*, in which this member keeps its clients connected during an election
+   * (`client-hold.ts`). Apache has no such metrics.
+   */
   readonly holds = {
     keptConnections: 0,
     resubmittedWrites: 0,
@@ -56,7 +59,7 @@ export class PeerStats {
   readonly expiryWaits: Record<ExpiryWait, number> = { election: 0, interruption: 0, quorum: 0, member: 0 };
   readonly #ackLatencies = new Map<number, Summary>();
   readonly #lowestRoundTripsMs = new Map<number, number>();
-  /** Bytes of proposals; -1 before the first. */
+  /** The sizes of the last, the smallest and the largest proposal. They are -1 before the first. */
   lastProposalBytes = -1;
   minProposalBytes = -1;
   maxProposalBytes = -1;
@@ -86,7 +89,10 @@ export class PeerStats {
     return this.#ackLatencies;
   }
 
-  /** Records a leader's PING or a learner's probe. Both can take longer than the network does, but never less. */
+  /**
+   * Records the round trip of a leader's PING or a learner's probe. Only the shortest is kept, because either can take
+   * longer than the network does, but never less.
+   */
   timedRoundTrip(sid: number, ms: number): void {
     const lowestMs = this.#lowestRoundTripsMs.get(sid);
     if (lowestMs === undefined ? this.#lowestRoundTripsMs.size < LEARNERS_MAX : ms < lowestMs)
@@ -98,7 +104,7 @@ export class PeerStats {
     return this.#lowestRoundTripsMs;
   }
 
-  /** `srst`; counters and summaries are reset by the metrics registry. */
+  /** Resets the sizes for the `srst` command. The metrics registry resets the counters and summaries. */
   resetProposalSizes(): void {
     this.lastProposalBytes = this.minProposalBytes = this.maxProposalBytes = -1;
   }

@@ -25,6 +25,10 @@ const NEVER = Number.POSITIVE_INFINITY;
 /**
  * A member of an ensemble (quorum-protocol 0.1). It looks for a leader, then leads, follows or observes, and then looks
  * again. Like all of the core it is pure, synchronous and deterministic. See `roles.ts` for the transitions.
+ *
+ * This class is the entry point for the host (`server/ensemble/member.ts`). It passes inputs about clients to the
+ * server or, during an election, to the hold that keeps those clients connected (`client-hold.ts`). It passes inputs
+ * about other servers to `Roles` and the current role.
  */
 export class Peer {
   readonly #context: PeerContext;
@@ -55,6 +59,7 @@ export class Peer {
     return this.#context.peerStats;
   }
 
+  /** This voter's promises to delay the expiry of sessions (`leases/lease-promises.ts`). */
   get promises(): LeasePromises {
     return this.#context.promises;
   }
@@ -106,7 +111,7 @@ export class Peer {
     return this.#context.lineage;
   }
 
-  /** Set while this member is halted or stays out. */
+  /** Set while this member does not serve in order to protect data (`lineage/safety-status.ts`). */
   get safety(): SafetyStatus | undefined {
     return this.#context.lineage?.status(this.sid);
   }
@@ -139,6 +144,7 @@ export class Peer {
 
   takeReady(): PeerReady {
     const { lineage, lastZxid, durable } = this.#context;
+    // Everything in a serving member's tree is committed. The record of that covers only what is also on this disk.
     if (this.isServing) lineage?.served(Math.min(lastZxid, durable) as Zxid, this.#context.database);
     return this.#context.peerOutbox.take(this.#context.outbox.take());
   }
@@ -285,8 +291,8 @@ export class Peer {
     const { ensemble, hold, outbox, server } = this.#context;
     const opened = this.#unserved.take(input.connection);
     if (opened !== undefined) {
-      // The connection was opened while this member did not serve. It is taken only by a member that holds clients
-      // through elections: into the hold, or by the server that has started since.
+      // The connection was opened while this member did not serve. If the member holds clients through elections, the
+      // connection joins the hold, or goes to the server that has started since. Otherwise it is closed, as in Apache.
       const isAccepted = server === null ? hold.isActive : ensemble.holdTimeMs > 0 && this.#takesClients;
       if (!isAccepted) {
         outbox.reject(input.connection);

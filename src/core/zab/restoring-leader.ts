@@ -9,10 +9,16 @@ import type { PeerContext } from "./peer-context.ts";
 import type { LinkAccepted } from "./peer-io.ts";
 import type { Role } from "./role.ts";
 
-/** The pings replace the replies to probes, so they must come well within the detection time of a silent leader. */
+/**
+ * While the snapshot is written, the leader answers none of its learners' probes, and sends busy pings instead. They
+ * must come well within `leaderChange.detectionTime`, or the learners would replace the leader as silent.
+ */
 const PING_MAX_MS = 100;
 
-/** Returns why a member cannot restore a snapshot now, or undefined if it can. */
+/**
+ * Returns why a member cannot replace the ensemble's data by an operator's snapshot now, or undefined if it can. The
+ * text is for that operator.
+ */
 export function restoreBlocker(role: Role | null, view: QuorumView): string | undefined {
   if (role === null || !role.isServing) return "The ensemble has no leader: try again when it has one";
   if (!(role instanceof Leader)) {
@@ -26,8 +32,9 @@ export function restoreBlocker(role: Role | null, view: QuorumView): string | un
 }
 
 /**
- * Begins a restore and returns the member's new role, or undefined if it cannot begin. If the snapshot is from a
- * later zxid than the ensemble, the leader only raises its epoch, and the caller has to offer the database again.
+ * Begins a restore and returns the member's new role, or undefined if it cannot begin. If the snapshot is from a later
+ * zxid than the ensemble, the leader only raises its epoch, and the caller has to offer the database again. The restore
+ * gets the leader's next zxid, which must not be lower than the zxids in the restored znodes.
  */
 export function beginRestore(
   context: PeerContext,

@@ -1,15 +1,15 @@
 import type { PeerOptions } from "./peer-options.ts";
 
 /**
- * Backoff for a server that cannot join, because the leader rejects it or it must not follow that leader. So that it
- * does not keep the others busy, only the first retries are immediate. The delay then starts at this value and doubles
- * up to the maximum.
+ * The first and the longest delay for a server whose roles keep ending before it serves, for example because the leader
+ * rejects it. Only the first `REJOINS_AT_ONCE` retries are immediate, so that it does not keep the others busy. The
+ * delay then doubles each time.
  */
 const REJOIN_DELAY_MS = 100;
 const REJOIN_DELAY_MAX_MS = 1000;
 const REJOINS_AT_ONCE = 2;
 
-/** How long a member waits after a role before it looks for a leader again. */
+/** Tells `Roles` how long a member waits after a role before it looks for a leader again. */
 export class SearchDelay {
   readonly #options: Omit<PeerOptions, "database">;
   /** The number of consecutive roles that ended before serving clients. */

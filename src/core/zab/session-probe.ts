@@ -1,9 +1,12 @@
 // A learner sends a probe to learn that its leader has read its report of active sessions. The leader has then
-// restarted the timeouts of those sessions, so the learner may renew their leases (docs/internals/session-leases.md).
+// restarted the timeouts of those sessions, so the learner may renew their *leases*: the time for which it keeps a
+// client connected without hearing from the leader (docs/internals/session-leases.md).
+// `failure-detection/leader-probes.ts` sends the probes.
 //
 // A probe is a REVALIDATE of session 0, which never exists. Every leader replies to it, Apache's too, and only after it
-// has read the report that was sent before it. In place of a timeout it carries the id of its sender. For a server that
-// replies to status messages, a token follows, by which the sender can ask for the probe's result.
+// has read the report that was sent before it. In place of a timeout it carries the id of its sender. If the recipient
+// replies to status messages (`failure-detection/status-message.ts`), a number follows, the *token*, by which the
+// sender can ask on the election port whether the probe has been confirmed.
 import { JuteReader } from "../../protocol/jute-reader.ts";
 import { JuteWriter } from "../../protocol/jute-writer.ts";
 import { ZXID_NONE } from "../../protocol/zxid.ts";

@@ -3,8 +3,9 @@ import type { ConnectionOpened } from "../ready.ts";
 
 /**
  * Tracks client connections that open while this member is not serving. They stay open because they may send a
- * four-letter word, which the host serves itself. They are closed if they stay silent, or request a session that this
- * member can neither grant nor hold.
+ * four-letter word, which the host serves itself. They are closed if they stay silent, or request a session when this
+ * member neither serves nor keeps clients waiting for the next leader (`client-hold.ts`). `Peer` makes that
+ * decision when the first frame arrives.
  */
 export class UnservedClients {
   readonly #silenceMaxMs: number;

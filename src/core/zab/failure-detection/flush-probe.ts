@@ -6,6 +6,9 @@ export const CHANGE_STEPS = 3;
 /**
  * Measures how long this member would take to store an epoch, by asking the host to flush a small file. The flushes of
  * the log do not show that, because the log may be idle, or on another disk than the epoch files.
+ *
+ * Failure detection uses the result to estimate how long a change of leader would take. A member also uses it to avoid
+ * becoming the leader while its disk is slow or hangs.
  */
 export class FlushProbe {
   readonly #outbox: PeerOutbox;
@@ -28,7 +31,10 @@ export class FlushProbe {
     this.#startedMs = undefined;
   }
 
-  /** Whether a flush has been in progress for `minMs`, and for twice as long as the last one took. */
+  /**
+   * Whether the flush in progress has lasted at least `minMs`, and at least twice as long as the last one. A disk that
+   * is always slow therefore does not count as hanging.
+   */
   isOverdue(nowMs: number, minMs: number): boolean {
     return this.#startedMs !== undefined && nowMs - this.#startedMs >= Math.max(minMs, 2 * this.#lastMs);
   }

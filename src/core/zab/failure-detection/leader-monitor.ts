@@ -12,30 +12,40 @@ import { isEstablishing } from "./join-monitor.ts";
 import type { StatusMessage } from "./status-message.ts";
 import type { StatusSender } from "./status-sender.ts";
 
-/** The detection time is measured as this many checks, so that a pause of this process does not count. */
+/**
+ * The detection time (`leaderChange.detectionTime`) is measured as this many checks, and not on the clock, so that a
+ * pause of this process does not count as the leader's silence.
+ */
 const CHECKS = 6;
-/** A report is repeated at each of the first checks, and then twice per detection time. */
+/** A report that the leader is silent is sent at this many checks in a row, and then twice per detection time. */
 const EAGER_REPORTS = 4;
-/** For `STARVED_MS` after a leader was starved of processor time, it gets `STARVED_PATIENCE` detection times. */
+/**
+ * For `STARVED_MS` after a leader was starved of processor time, it may be silent for `STARVED_PATIENCE` detection
+ * times.
+ */
 const STARVED_MS = 10_000;
 const STARVED_PATIENCE = 4;
 /**
- * A leader change that takes more ticks than this would cost the shortest sessions. If it would take that long, a
- * member whose leases are extended makes no report, and waits for `syncLimit`.
+ * If a leader change took more ticks than this, the clients with the shortest timeouts would lose their sessions. When
+ * it would take that long, a member that can keep its clients meanwhile, because its leases are extended
+ * (`leases/lease-promises.ts`), makes no report and waits for `syncLimit`.
  */
 const CHANGE_TICKS_MAX = 2;
 const NEVER = Number.POSITIVE_INFINITY;
 
 /**
- * Detects a leader that has fallen silent without closing its links (decision 48). A learner that does not hear its
- * leader keeps following it, and reports that to the other members. A member leaves its leader only when a quorum of
- * voters has made such a report, so a minority that is cut off cannot depose a healthy leader. This corresponds to the
- * pre-vote of Raft. Reports only decide when an election begins, so a wrong one costs time but no data.
+ * Detects a leader that has fallen silent without closing its links (decision 48). `Roles` runs it while the member
+ * serves, and `join-monitor.ts` covers the time before that. A learner that does not hear its leader keeps following
+ * it, and reports that to the other members. A member leaves its leader only when a quorum of voters has made such a
+ * report, so a minority that is cut off cannot depose a healthy leader. This corresponds to the pre-vote of Raft.
+ * Reports only decide when an election begins, so a wrong one costs time but no data.
  *
- * This class also handles the other status messages of a member that serves: the queries about probes
- * (`leader-probes.ts`), and the promises that followers make to each other while their leader is silent.
+ * This class also handles the other status messages (`status-message.ts`) of a member that serves: the queries about
+ * probes (`leader-probes.ts`), and the promises by which followers keep their clients connected while their leader is
+ * silent (`leases/lease-promises.ts`). docs/internals/leader-changes.md#a-silent-leader has all the rules.
  */
 export class LeaderMonitor {
+  /** Limits how often a silent leader is replaced early, because every election restarts all session timeouts. */
   readonly limit: ElectionLimit;
   readonly #context: PeerContext;
   readonly #sender: StatusSender;
@@ -106,7 +116,8 @@ export class LeaderMonitor {
   /**
    * Called before the role learns that a link has closed. A leader that returns from a pause may have missed the
    * reports about it. If a follower closes its link after it has been out of contact, the leader therefore counts that
-   * as a report. Any other closed link may end the quorum for which the leader has stayed, so it counts again.
+   * as a report. Any other closed link may end the quorum for which the leader has stayed, so the reports are counted
+   * again.
    */
   linkClosing(link: LinkId): void {
     const sid = this.#role instanceof Leader ? this.#role.silentFollowerOn(link) : undefined;
@@ -129,6 +140,7 @@ export class LeaderMonitor {
     if (nowMs >= this.#checkAtMs) this.#check(this.#learner!);
   }
 
+  /** Makes one check: probes the leader, counts its silence, and reports it to the other members if it is overdue. */
   #check(learner: Learner): void {
     const { nowMs, peerOutbox, sid, view } = this.#context;
     const isLate = nowMs - this.#checkAtMs > this.#context.detectionTimeMs / CHECKS;
@@ -168,8 +180,9 @@ export class LeaderMonitor {
   }
 
   /**
-   * Asks the other voters for promises (`leases/lease-promises.ts`). The leases of this member's clients leave room for
-   * one detection time of silence, so they need an extension if the member waits longer for its leader.
+   * Asks the other voters for promises (`leases/lease-promises.ts`). A client's *lease* is the time for which it stays
+   * connected without the leader's confirmation of its session. The leases leave room for one detection time of
+   * silence, so they need an extension if the member waits longer for its leader.
    */
   #requestPromises(learner: Learner): void {
     const { nowMs, promises, sid, view } = this.#context;
@@ -204,6 +217,9 @@ export class LeaderMonitor {
         `leader ${learner.leaderSid} is silent, and has until syncLimit: ${reason}`,
       );
     }
+    // The leader also gets the time that the flushes of an election would take. It is not reported at all while the
+    // limit forbids an early election, or if an election would be too slow and this member can keep its clients by
+    // waiting.
     const diskChecks =
       isLimited || (isTooSlow && promises.extension.untilMs > nowMs) ? NEVER : checksFor(flushMs);
     // This member times its own disk from half a detection time before a report could be due.
@@ -222,7 +238,7 @@ export class LeaderMonitor {
     return true;
   }
 
-  /** How many detection times the leader gets. */
+  /** For how many detection times the leader may be silent before it is overdue. */
   #patienceWith(learner: Learner): number {
     // A single step of a starved leader can take seconds, and an election among starved servers is no faster.
     if (learner.heardAtMs - learner.starvedAtMs < scaleTimeout(STARVED_MS, this.#context.tickMs))
@@ -243,6 +259,7 @@ export class LeaderMonitor {
     );
   }
 
+  /** Handles a status message from server `from`, and replies if it is a report or a request. */
   received(from: number, message: StatusMessage, current: Role | null): void {
     const { currentEpoch, isStopping, mayVote, nowMs, promises } = this.#context;
     const { kind, leaderSid, epoch } = message;
@@ -266,6 +283,8 @@ export class LeaderMonitor {
     } else if (kind === "confirmed" && role instanceof Learner && from === role.masterSid) {
       role.probes.confirmedUpTo(message.token);
     } else if (kind === "extend") {
+      // A promise is granted only with equal settings, because it could otherwise end before the extension that rests
+      // on it.
       const isGranted = isOwnLeader && this.#isMissingLeader && promises.agreesWith(message.timing);
       if (isGranted) promises.promise(from);
       this.#sender.send([from], { ...message, kind: isGranted ? "promised" : "noted" });
@@ -280,6 +299,7 @@ export class LeaderMonitor {
     return this.#missed >= CHECKS / 2 && this.#learner?.heardAtMs === this.#heardAtMs;
   }
 
+  /** Records that server `sid` has reported the leader as silent, and schedules a count. Only voters' reports count. */
   #reported(sid: number): void {
     const { nowMs, view } = this.#context;
     if (!votersOf(view).has(sid) || this.#context.detectionTimeMs === NEVER) return;

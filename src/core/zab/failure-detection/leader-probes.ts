@@ -10,12 +10,14 @@ const NEVER = Number.POSITIVE_INFINITY;
 
 /**
  * Sends a learner's probes (`session-probe.ts`), and tracks which of them the leader has confirmed. A confirmed probe
- * renews the leases of the sessions that were reported before it, and shows that the leader is not silent.
+ * renews the leases of the sessions that were reported before it, and shows that the leader is not silent. A *lease* is
+ * the time for which a client stays connected without such a confirmation (docs/internals/session-leases.md).
  *
  * The usual confirmation is the leader's reply on the link. That reply waits behind all txns that were queued before
  * it, so a learner that lags by seconds would disconnect its clients although its leader is healthy. If a probe has
- * waited too long, the learner therefore sends a *query* on the election port, where no txns are queued. Each probe
- * carries a token, and the answer to the query is the token of the last probe that the leader has confirmed.
+ * waited too long, the learner therefore sends a *query* on the election port (`status-message.ts`), where no txns are
+ * queued. Each probe carries a token, and the answer to the query is the token of the last probe that the leader has
+ * confirmed.
  *
  * Probes are confirmed in the order in which they were sent, and each only once, by whichever answer comes first.
  */

@@ -1,4 +1,8 @@
-/** The round-trip time of this member's probes. It is kept across roles, as an estimate for the next leader. */
+/**
+ * The round-trip time of this member's probes to its leader (`leader-probes.ts`). The time limits of a leader change
+ * grow with it, so that a slow network is not taken for a failure. It is kept across roles, as an estimate for the next
+ * leader.
+ */
 export class RoundTrips {
   #lastMs = 0;
   #typicalMs = 0;

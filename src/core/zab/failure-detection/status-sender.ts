@@ -7,10 +7,11 @@ import { encodeStatus, type StatusMessage } from "./status-message.ts";
 const QUIET_MS = 3 * FINALIZE_WAIT_MS;
 
 /**
- * Sends status messages without stalling the election of an Apache server. Apache ends an election, and repeats its own
- * vote, only after a time without any notification, so regular status messages would keep it from doing either. A
- * server that has just voted or won therefore gets one message and then a pause, which ends early if it replies.
- * docs/internals/leader-changes.md#status-messages explains the two lengths of that pause.
+ * Sends status messages (`status-message.ts`) without stalling the election of an Apache server. Apache ends an
+ * election, and repeats its own vote, only after a time without any notification, so regular status messages would keep
+ * it from doing either. A server that has just voted or won therefore is sent one message, and then none during a
+ * *pause*. The pause ends early if that server replies. docs/internals/leader-changes.md#status-messages explains the
+ * two lengths of that pause.
  */
 export class StatusSender {
   readonly #context: PeerContext;
@@ -27,7 +28,7 @@ export class StatusSender {
     else this.#paused.delete(from);
   }
 
-  /** Call it when `sid` may begin to wait for a better vote. */
+  /** Begins a pause for server `sid`. Call it when that server may begin to wait for a better vote. */
   pauseFor(sid: number): void {
     const { nowMs } = this.#context;
     for (const [other, { sinceMs }] of this.#paused)
@@ -35,6 +36,10 @@ export class StatusSender {
     this.#paused.set(sid, { sinceMs: nowMs, hasSent: false });
   }
 
+  /**
+   * The length of the pause for `silent` and `extend`. These are repeated for as long as a leader is silent, and Apache
+   * needs ever longer silences to repeat its vote.
+   */
   get #reportPauseMs(): number {
     return Math.max(QUIET_MS, this.#context.syncLimitMs);
   }
@@ -44,6 +49,9 @@ export class StatusSender {
     this.#paused.clear();
   }
 
+  /**
+   * Sends the message to each of `members`, unless a pause forbids it. A message that is left out is not sent later.
+   */
   send(members: Iterable<number>, message: StatusMessage): void {
     const { nowMs, peerOutbox, sid } = this.#context;
     const payload = encodeStatus(sid, message);

@@ -3,9 +3,9 @@ import type { SessionId } from "../../../protocol/session-id.ts";
 import { ZXID_ZERO, type Zxid } from "../../../protocol/zxid.ts";
 import { FlushTime } from "./flush-time.ts";
 
-/** The clock counts whole milliseconds, which is too coarse to pace a faster disk. */
+/** The clock counts whole milliseconds, which is too coarse to pace a disk that flushes faster than this. */
 const FLUSH_MS_MIN = 1.5;
-/** On a slower disk, a delay of one flush could matter to a timeout. */
+/** On a disk that flushes more slowly than this, a delay of one flush could matter to a timeout. */
 const FLUSH_MS_MAX = 100;
 /** A write is *prompt* if it arrives within this many flush times after its session's previous write was committed. */
 const RETURN_FLUSHES = 0.7;
@@ -23,6 +23,7 @@ const PROMPT_SHARE_MIN = 0.8;
 const CYCLE_FLUSHES_MAX = 1.7;
 /** The mean cycle starts at this value whenever pacing is tried, so that a few slow cycles do not suspend it. */
 const CYCLE_FLUSHES_INITIAL = 1.6;
+/** A suspension of pacing lasts for this many flush times. */
 const SUSPENSION_FLUSHES = 300;
 /** The weight of a new sample in the moving averages. */
 const SAMPLE_WEIGHT = 1 / 32;
@@ -45,8 +46,10 @@ interface Write {
  * Decides when the leader sends its proposals to the logs of all members (decision 32). It affects only speed: a
  * proposal that waits is in no log, and has not been acknowledged to anybody.
  *
- * A synchronous client's next write arrives just after the disks have begun another flush, so it takes two flushes. If
- * most writes are of that kind, proposals wait until all those clients have returned, and then share one flush.
+ * A synchronous client waits for each reply before it sends its next write. That write arrives just after the disks
+ * have begun another flush, so it takes two flushes. If most writes are of that kind, proposals wait until all those
+ * clients have *returned* with their next writes, and then share one flush. This waiting is called *pacing*.
+ * `Proposals` reports each step of a write to this class, and sends its batch at {@link sendAtMs}.
  */
 export class BatchPacer {
   readonly #flushTime = new FlushTime();
@@ -59,6 +62,7 @@ export class BatchPacer {
   #returned = 0;
   #sent: Zxid = ZXID_ZERO;
   #sentAtMs = 0;
+  /** The moving average of the share of writes that are prompt. */
   #promptShare = 0;
   /** The mean time between two paced batches, in flush times. */
   #cycleFlushes = CYCLE_FLUSHES_INITIAL;
@@ -66,6 +70,7 @@ export class BatchPacer {
   #isPacing = false;
   /** Whether every proposal that was sent has been committed. */
   #isIdle = true;
+  /** When the next batch is sent even if some of the awaited sessions have not returned. */
   #deadlineMs = NO_WAIT;
 
   /** The time until which unsent proposals wait. If it is not in the future, they are due. */
@@ -144,6 +149,7 @@ export class BatchPacer {
     return Math.round(this.#flushTime.ms * flushes);
   }
 
+  /** Adds a cycle to the mean, and suspends pacing if it has become slower than no pacing. */
   #countCycle(flushes: number, nowMs: number): void {
     this.#cycleFlushes += (flushes - this.#cycleFlushes) * SAMPLE_WEIGHT;
     if (this.#cycleFlushes <= CYCLE_FLUSHES_MAX) return;
@@ -152,6 +158,7 @@ export class BatchPacer {
     this.#isPacing = false;
   }
 
+  /** Forgets the sessions that have not returned in time, so that no batch waits for them. */
   #expire(nowMs: number): void {
     while (this.#replied.length > 0 && this.#replied.peek()!.returnByMs < nowMs) {
       const write = this.#replied.shift()!;

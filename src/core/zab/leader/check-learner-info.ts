@@ -13,7 +13,10 @@ const EPOCH_GAP_MAX = 65_536;
 /** How many learners outside of the configuration may be connected. New members join this way, without a vote. */
 const NON_MEMBERS_MAX = 64;
 
-/** Returns why the leader rejects a learner with this LearnerInfo, or undefined if it accepts it. */
+/**
+ * Returns why the leader rejects a learner, or undefined if it accepts it. `EpochChoice` calls it with the contents of
+ * the learner's first packet, FOLLOWERINFO or OBSERVERINFO, before the learner can influence the epoch.
+ */
 export function rejectionOf(
   { sid, protocolVersion, configVersion }: DecodedLearnerInfo,
   acceptedEpoch: number,

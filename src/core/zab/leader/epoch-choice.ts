@@ -30,11 +30,17 @@ interface Deps {
  * leaders cannot both get a quorum for one epoch and give the same zxid to different txns. And a learner whose history
  * is newer than the leader's is not counted. Every committed txn is on a quorum, so a leader that lacks one finds no
  * quorum.
+ *
+ * Zab assumes that disks keep their data. To detect where they have not, the leader also records the epoch in its
+ * *lineage*, the list of its history's epochs (`lineage/lineage.ts`), and sends that to Menagerie learners.
  */
 export class EpochChoice {
   readonly #context: PeerContext;
   readonly #deps: Deps;
-  /** Participants that have reported their accepted epoch, and those that have acknowledged the new one. */
+  /**
+   * `#connecting` has the voters that have reported their accepted epoch, and `#electing` those that have acknowledged
+   * the new one.
+   */
   readonly #connecting = new Set<number>();
   readonly #electing = new Set<number>();
   /** The latest committed txn that this leader or one of its learners once had, and has lost from its disk. */
@@ -43,7 +49,7 @@ export class EpochChoice {
   #isAcknowledged = false;
   /** The voters that have kept their data, and had no txn that this leader lacked when it was elected. */
   readonly #intact = new Set<number>();
-  /** The epoch that this leader has marked as unverified. */
+  /** The epoch that this leader has marked as unverified in its lineage. `#isVerified` explains the mark. */
   #unverifiedEpoch: number | undefined;
   /** This server's history when it was elected. */
   readonly #own: History;
@@ -63,7 +69,7 @@ export class EpochChoice {
     this.#choose();
   }
 
-  /** Counts again, because the oracle may now complete a quorum. */
+  /** Counts the quorums again, because the oracle (`oracle.ts`) may now substitute for the second of two voters. */
   recount(): void {
     this.#choose();
     this.#count();
@@ -100,6 +106,7 @@ export class EpochChoice {
     learner.makesPromises = learner.isOurs && announcesPromises(data);
     learner.phase = "introduced";
     learners.closeOthersOf(learner);
+    // The leader is changing its epoch without an election (`epoch-roll.ts`), and takes no new learner meanwhile.
     if (roll.isRolling) {
       if (learner.countsIn(this.#context.view)) roll.voterWaits();
       learners.close(learner, "the epoch is changing; it can join again afterwards");
@@ -139,11 +146,13 @@ export class EpochChoice {
     const context = this.#context;
     const { leadership, learners } = this.#deps;
     if (leadership.phase !== "discovery" || !context.isQuorum(this.#connecting)) return;
+    // With an oracle, each of the two voters can lead alone, so they must never choose the same epoch.
     leadership.epoch = context.oracle?.ownEpochFrom(leadership.epoch) ?? leadership.epoch;
     leadership.startSynchronization();
     context.storeAccepted(leadership.epoch);
     const { lastZxid: base, now, sid } = context;
-    // A quorum without any history may be a new ensemble, or may consist of members that have all lost their data.
+    // A quorum without any history may be a new ensemble, or may consist of members that have all lost their data. Its
+    // epoch is therefore marked as unverified.
     const isOrigin = base === ZXID_ZERO && context.currentEpoch === 0;
     const start = { epoch: leadership.epoch, base, id: epochId(now.wallMs, sid), isUnverified: isOrigin };
     context.lineage?.propose(start, isOrigin ? [...votersOf(context.view)] : undefined);
@@ -158,6 +167,7 @@ export class EpochChoice {
     this.#count();
   }
 
+  /** Sends LEADERINFO. A Menagerie learner also gets a summary of this history, to decide whether it may follow. */
   #inform(learner: ServedLearner): void {
     learner.phase = "informed";
     learner.deadlineMs = this.#context.nowMs + this.#context.initLimitMs;
@@ -187,6 +197,7 @@ export class EpochChoice {
     }
     const reader = new JuteReader(data);
     const currentEpoch = reader.readInt();
+    // A Menagerie learner appends the zxid of a committed txn that it has lost from its disk.
     if (data.length >= 12 && isKnown(learner.sid, context.view))
       this.#lost = Math.max(this.#lost, reader.readZxid()) as Zxid;
     // The epoch -1 marks a reply that must not count (`learner/epoch-acceptance.ts`).
@@ -210,6 +221,7 @@ export class EpochChoice {
     const isWiped = currentEpoch === 0 && ownEpoch > 0 && mayHaveJoined(lineage, learner.sid);
     if (counts) this.#electing.add(learner.sid);
     if (counts && !isNewer && !isWiped) this.#intact.add(learner.sid);
+    // A voter that joins late can complete a quorum of members that have kept their data, which removes the mark.
     if (this.#unverifiedEpoch === this.#deps.leadership.epoch && this.#isVerified) {
       this.#unverifiedEpoch = undefined;
       context.lineage?.setUnverified(false);
@@ -227,6 +239,7 @@ export class EpochChoice {
     return this.#lost <= this.#own.lastZxid && this.#context.isQuorum(this.#intact);
   }
 
+  /** Once a quorum has accepted the epoch, stores it as the current one and begins to synchronise the learners. */
   #count(): void {
     const context = this.#context;
     const { leadership, learners, epochAgreed } = this.#deps;
@@ -252,6 +265,7 @@ export class EpochChoice {
 export function isAhead(epoch: number, zxid: Zxid, ownEpoch: number, ownZxid: Zxid): boolean {
   if (epoch === -1 || epoch < ownEpoch) return false;
   if (epoch > ownEpoch) return true;
-  // A former Apache leader reports (epoch, 0) if the epoch had no txn. That is the history that we have too.
+  // A former Apache leader reports (epoch, 0) if the epoch had no txn. That zxid names no txn, so its history is not
+  // newer than this leader's.
   return counterOf(zxid) !== 0 && zxid > ownZxid;
 }

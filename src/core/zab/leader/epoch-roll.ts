@@ -31,6 +31,9 @@ const COUNTER_LAST = COUNTER_MAX - 1;
  * raised ({@link raise}). It runs all phases of Zab over the existing links, with an empty synchronisation. Clients
  * stay connected, and writes wait. Apache's learners do not support this, so if one is connected when the zxids are
  * used up, the leader steps down, as Apache's does.
+ *
+ * The leader's request pipeline calls {@link mustWait} before it gives a zxid to a write. See
+ * docs/internals/zab.md#a-new-epoch-without-an-election.
  */
 export class EpochRoll implements EpochGuard {
   readonly #context: PeerContext;
@@ -70,9 +73,9 @@ export class EpochRoll implements EpochGuard {
   }
 
   /**
-   * Called when a voter is turned away because the epoch is changing. If the change has already taken twice the
-   * detection time, it may be waiting for a follower that has failed. The leader then gives up at once, because an
-   * election can form a quorum with this voter instead.
+   * Called when a voter is turned away because the epoch is changing. If the change has already taken twice
+   * `leaderChange.detectionTime`, it may be waiting for a follower that has failed. The leader then gives up at once,
+   * because an election can form a quorum with this voter instead.
    */
   voterWaits(): void {
     const { detectionTimeMs, initLimitMs, nowMs } = this.#context;
@@ -125,11 +128,12 @@ export class EpochRoll implements EpochGuard {
   #start(epoch: number): void {
     const { initLimitMs, nowMs, oracle } = this.#context;
     this.#stage = "draining";
+    // With an oracle (`oracle.ts`), each of the two voters can lead alone, so they must never choose the same epoch.
     this.#epoch = oracle?.ownEpochFrom(epoch) ?? epoch;
     this.#deadlineMs = nowMs + initLimitMs;
     for (const learner of [...this.#learners]) {
-      // Also disconnect a learner that is still in the previous epoch change: we could not tell which change its ACK is
-      // for.
+      // A learner that does not serve yet cannot take part. Nor can one that is still in the previous epoch change,
+      // because the leader could not tell which change its ACK is for.
       if (learner.phase !== "serving" || learner.followedEpoch !== this.#events.epoch)
         this.#learners.close(learner, "the epoch is changing; it can join again afterwards");
     }
@@ -192,6 +196,7 @@ export class EpochRoll implements EpochGuard {
     this.#context.peerOutbox.send(link, encodeNewLeader(this.#epoch, formatMembership(committed)));
   }
 
+  /** Counts the leader itself, once the new epoch is on its disk as the current one. */
   epochsStored(current: number | undefined): void {
     if (this.#stage !== "leading" || current !== this.#epoch) return;
     this.#acked.add(this.#context.sid);

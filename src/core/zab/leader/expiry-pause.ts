@@ -4,8 +4,9 @@ import type { ServedLearners } from "../serving-learners/served-learners.ts";
 
 /**
  * Postpones the expiry of sessions after an *interruption*: a time in which this leader was paused, or heard from no
- * quorum. Clients could not keep their sessions alive then, because they could not reach the leader, or because the
- * leases had disconnected them. Without the extra time, live clients would lose their sessions and their locks.
+ * quorum. Clients could not keep their sessions alive then, because they could not reach the leader, or because their
+ * servers had disconnected them for lack of the leader's confirmation (docs/internals/session-leases.md). Without the
+ * extra time, live clients would lose their sessions and their locks.
  */
 export class ExpiryPause {
   readonly #context: PeerContext;
@@ -13,7 +14,10 @@ export class ExpiryPause {
   #checkedAtMs: number;
   /** When the current interruption began, or undefined if there is none. */
   #sinceMs: number | undefined;
-  /** The number of the current or next interruption, and that of the last one that was logged. */
+  /**
+   * The number of the current or next interruption, and that of the last one that was logged. A session is given extra
+   * time for only one interruption between two signs of its client, and the number identifies that one.
+   */
   #interruption = 1;
   #reported = 0;
 
@@ -23,7 +27,10 @@ export class ExpiryPause {
     this.#checkedAtMs = context.nowMs;
   }
 
-  /** Call it at least twice per tick, and before any session expires. */
+  /**
+   * `Leader` must call this at least twice per tick, because a longer gap is taken for a pause, and before any session
+   * expires.
+   */
   check(): void {
     const { hasLeases, nowMs, tickMs, server } = this.#context;
     if (!hasLeases) return;

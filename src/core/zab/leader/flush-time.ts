@@ -12,11 +12,15 @@ export class FlushTime {
   /** When the flush in progress began, or undefined while the disk is idle. */
   #beganMs: number | undefined;
 
+  /** The estimate: the mean time of the leader's own flushes, or that of a commit if it is shorter. */
   get ms(): number {
     return Math.min(this.#ownMs, this.#commitMs);
   }
 
-  /** False if the followers commit well before the leader's disk, whose speed then says nothing about theirs. */
+  /**
+   * Whether the leader's disk can stand for those of the ensemble. It cannot if the followers commit a txn well before
+   * the leader has flushed it.
+   */
   get isRepresentative(): boolean {
     return this.#ownMs <= this.#commitMs * COMMIT_TIMES_MAX;
   }
@@ -28,6 +32,7 @@ export class FlushTime {
 
   persisted(zxid: Zxid, nowMs: number): void {
     if (this.#beganMs !== undefined) this.#ownMs = smooth(this.#ownMs, nowMs - this.#beganMs);
+    // If txns were appended during this flush, the next flush begins at once.
     this.#beganMs = zxid < this.#appended ? nowMs : undefined;
   }
 

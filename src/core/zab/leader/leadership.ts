@@ -10,13 +10,19 @@ import type { Proposals } from "./proposals.ts";
  * - `discovery`: the leader collects the accepted epochs of a quorum, in order to choose a higher one
  * - `synchronization`: the leader has chosen its epoch, and waits until a quorum has accepted it and stored its history
  * - `broadcast`: a quorum has done both, and the leader serves clients
+ *
+ * `Leader` shares one instance among its parts.
  */
 export class Leadership {
   readonly #context: PeerContext;
+  /** The last zxid of this server when it became the leader. */
   readonly #history: Zxid;
   #phase: ZabPhase = "discovery";
   #deadlineMs = 0;
-  /** The deadlines of the followers that are receiving a large tree or log, until the broadcast begins. */
+  /**
+   * The deadlines of the followers that are receiving a large tree or log, until the broadcast begins. In this class, a
+   * *transfer* is such a transfer of data, not one of the leadership.
+   */
   readonly #transfers = new Map<LinkId, number>();
   /** When one of those transfers last made progress. */
   #progressedMs = 0;
@@ -55,7 +61,10 @@ export class Leadership {
     return this.#proposals?.proposed ?? this.#history;
   }
 
-  /** A zxid by which the replies to one PING are recognized. A serving leader's other PINGs never have epoch 0. */
+  /**
+   * Returns a new *token*: a zxid in epoch 0 for a PING. Learners copy the zxid into their replies, so the token
+   * identifies the replies to that PING. A serving leader's other PINGs never have epoch 0.
+   */
   nextPingToken(): Zxid {
     return makeZxid(0, (this.#pingTokens++ % COUNTER_MAX) + 1);
   }
@@ -77,6 +86,9 @@ export class Leadership {
     this.#lookedAtMs.delete(sid);
   }
 
+  /**
+   * Notes that these voters are looking for a leader, and so may be waiting to join this one. See {@link isOverdue}.
+   */
   votersLook(sids: readonly number[]): void {
     if (this.#phase !== "broadcast") for (const sid of sids) this.#lookedAtMs.set(sid, this.#context.nowMs);
   }

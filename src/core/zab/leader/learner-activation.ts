@@ -38,6 +38,10 @@ export class LearnerActivation {
     this.#sync = new LearnerSync(context, (learner) => this.#isHistorySafeWith(learner));
   }
 
+  /**
+   * Begins to synchronise a learner that has accepted the epoch. `LearnerSync` may postpone that, or reject the
+   * learner.
+   */
   start(learner: ServedLearner): void {
     if (this.#sync.start(learner, undefined, this.#learners)) this.#forward(learner);
   }
@@ -80,6 +84,8 @@ export class LearnerActivation {
   #sendNewLeader(learner: ServedLearner): void {
     const { peerOutbox, view } = this.#context;
     const { epoch, phase, proposals } = this.#leadership;
+    // An Apache follower before 3.9.3 disconnects if it gets the COMMIT of an earlier proposal between NEWLEADER and
+    // UPTODATE (ZOOKEEPER-4394), so those COMMITs are held back.
     const isAwaiting = proposals !== undefined && proposals.outstanding.length > 0;
     if (isAwaiting && !learner.isObserver) learner.heldCommits = [];
     // The learner treats this configuration as committed at UPTODATE. That is correct for the one that the leader
@@ -152,8 +158,9 @@ export class LearnerActivation {
   }
 
   /**
-   * Records in the lineage that a learner has had this history, so that a later leader can tell an emptied member from
-   * a new one. The learners are sent the lineage and store it too, because any of them may lead next.
+   * Records in the lineage (`lineage/lineage.ts`) that a learner has had this history, so that a later leader can tell
+   * an emptied member from a new one. The learners are sent the lineage and store it too, because any of them may lead
+   * next.
    */
   #shareLineage(joined: ServedLearner): void {
     const { lineage, peerOutbox, sid } = this.#context;
@@ -176,6 +183,7 @@ export class LearnerActivation {
     learner.deadlineMs = nowMs + initLimitMs;
     learner.servingSinceMs = nowMs;
     learner.restartAckClock(nowMs);
+    // A Menagerie learner is told in UPTODATE which of Menagerie's additions this leader supports (`packets.ts`).
     const ours = this.#context.hasLeases ? UPTODATE_BULK_PACKET : UPTODATE_NO_CONSENT_PACKET;
     peerOutbox.send(learner.link, learner.isOurs ? ours : UPTODATE_PACKET);
     for (const commit of learner.heldCommits ?? []) peerOutbox.send(learner.link, commit);

@@ -41,7 +41,10 @@ interface LeaderParts {
   readonly advance: () => void;
 }
 
-/** Checks each packet against its learner's phase, and passes it to the part of the leader that handles it. */
+/**
+ * Checks each packet against its learner's phase, and passes it to the part of the leader that handles it. `Leader`
+ * calls it for every packet from a learner. `served-learner.ts` describes the phases.
+ */
 export class LearnerPackets {
   readonly #context: PeerContext;
   readonly #leader: LeaderParts;
@@ -71,6 +74,7 @@ export class LearnerPackets {
       case "syncing":
       case "synced":
       case "serving":
+        // A learner that is `synced` waits silently for the rest of the quorum, so it has no deadline.
         if (learner.phase !== "synced") learner.deadlineMs = nowMs + syncLimitMs;
         this.#following(learner, packet);
         break;
@@ -79,6 +83,7 @@ export class LearnerPackets {
     }
   }
 
+  /** Handles a packet of a learner whose synchronisation has begun or is complete. */
   #following(learner: ServedLearner, { type, zxid, data, authinfo }: QuorumPacket): void {
     const { end, learners, leases, nextPingMs, pingTimes, requests, roll, syncs, transfer } = this.#leader;
     const isServing = learner.phase === "serving";
@@ -87,6 +92,7 @@ export class LearnerPackets {
         this.#acked(learner, zxid);
         break;
       case PacketType.PING:
+        // A learner's PING is its reply to the leader's, and also reports its active sessions and its memory limit.
         requests.touched(learner, data, nextPingMs());
         readMemoryReport(data, learner.sid, this.#context);
         pingTimes.replied(learner, zxid);
@@ -123,6 +129,7 @@ export class LearnerPackets {
 
   #acked(learner: ServedLearner, zxid: Zxid): void {
     const { activation, advance, leadership, learners, leases, roll } = this.#leader;
+    // An ACK with counter 0 is for NEWLEADER, either in an epoch change without an election or when the learner joins.
     if (counterOf(zxid) === 0) {
       if (roll.newLeaderAcknowledged(learner, zxid)) advance();
       else if (activation.acknowledged(learner, zxid)) {

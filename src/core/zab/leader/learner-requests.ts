@@ -32,7 +32,10 @@ export class LearnerRequests {
   readonly #quorum: QuorumContact;
   readonly #syncs: SyncRounds;
   readonly #holdsWrites: () => boolean;
-  /** Syncs and revalidations wait with the writes, because a learner expects its replies in order. */
+  /**
+   * The requests that wait while the leader is about to hand over to a successor (`outgoing-transfer.ts`). Syncs and
+   * revalidations wait with the writes, because a learner expects its replies in order.
+   */
   readonly #held = new Fifo<{ readonly learner: ServedLearner; readonly handle: () => void }>();
 
   constructor(context: PeerContext, { leadership, learners, quorum, syncs, holdsWrites }: RequestDeps) {
@@ -48,8 +51,8 @@ export class LearnerRequests {
    * Handles a learner's PING, which lists the sessions that were active there, and restarts their timeouts.
    *
    * An Apache leader gets one such report for each of its regular pings. A Menagerie learner sends further reports in
-   * between, with its probes. Their timeouts are counted from the next regular ping, when Apache would have learned of
-   * that activity. Otherwise the sessions would expire sooner than they do on Apache.
+   * between, with its probes (`session-probe.ts`). Their timeouts are counted from the next regular ping, when Apache
+   * would have learned of that activity. Otherwise the sessions would expire sooner than they do on Apache.
    */
   touched(learner: ServedLearner, data: Uint8Array | null, nextPingMs: number): void {
     const { nowMs, server } = this.#context;
@@ -63,7 +66,7 @@ export class LearnerRequests {
     }
   }
 
-  /** Handles the requests that were held for a transfer that did not happen. */
+  /** Handles the held requests in their order, when the transfer of the leadership has been given up. */
   resume(): void {
     while (this.#held.length > 0 && !this.#holdsWrites()) {
       const { learner, handle } = this.#held.shift()!;
@@ -100,13 +103,16 @@ export class LearnerRequests {
     const timeoutOrSid = reader.readInt();
     // The client has returned in time, so its session must not expire while the reply waits.
     if (!session.isZero()) this.#context.server?.learnerClients.touch(session);
-    // A learner's own probe is never held, because its reply may overtake the others, and its leases depend on it.
+    // A learner's own probe is never held. Its reply may overtake the others, and a learner that gets no reply
+    // disconnects its clients (docs/internals/session-leases.md).
     if (this.#holdsWrites() && !(session.isZero() && timeoutOrSid === (learner.sid | 0))) {
       const kept = new Uint8Array(data);
       this.#held.push({ learner, handle: () => this.revalidate(learner, kept) });
       return;
     }
     const { nowMs } = this.#context;
+    // A probe needs contact with a quorum from now on. To resume a session, contact within the last part of its timeout
+    // is enough.
     const sinceMs = session.isZero() ? nowMs : nowMs - Math.max(0, timeoutOrSid) * RESUME_CONTACT;
     const token = tokenOfProbe(data);
     const reply = (): void => {
@@ -129,7 +135,8 @@ export class LearnerRequests {
   }
 
   /**
-   * Tells a learner whether a session is alive, and makes the learner its owner.
+   * Tells a learner whether a session is alive, and makes the learner its *owner*, the one server from which the leader
+   * accepts that session's writes.
    *
    * The reply waits until the session's earlier proposals are committed. A learner matches txns to requests by session
    * and cxid, and a program that resumes a session counts its cxids from the start. If an old txn were committed after

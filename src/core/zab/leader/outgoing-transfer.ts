@@ -23,7 +23,10 @@ const OBJECTIONS = {
 
 /** Receives the end of an attempt. Exactly one method is called, unless the leader's role ends first. */
 export interface TransferListener {
-  /** Whether the transfer serves `preferredLeaders`. It is then declined if the successor has an objection. */
+  /**
+   * Whether the leader has started the transfer by itself, because `preferredLeaders` does not list it. Such a transfer
+   * is given up if the successor reports one of the `OBJECTIONS`.
+   */
   readonly isByPreference?: boolean;
   /** The attempt was not begun, or was aborted. The leader continues. */
   declined(outcome: "rejected" | "failed", reason: string): void;
@@ -62,7 +65,8 @@ interface Attempt {
 }
 
 /**
- * The leader's part of a planned change of leader (decision 47). It has three steps:
+ * The leader's part of a planned change of leader (decision 47), which `transfer/leader-transfer.ts` starts.
+ * docs/internals/leader-changes.md#why-a-transfer-is-safe explains why it cannot lose a write. It has three steps:
  *
  * - Offer: the leader asks its followers whether they are ready, and chooses a successor. Writes continue.
  * - Drain: new writes are held until every proposal is committed, and the successor has acknowledged the last one.
@@ -109,6 +113,7 @@ export class OutgoingTransfer {
     if (rejection !== undefined) {
       listener.declined("rejected", rejection);
     } else if (blocker !== undefined && (isStopping || listener.isByPreference)) {
+      // A transfer at shutdown or for `preferredLeaders` never falls back to an election.
       listener.declined("rejected", blocker);
     } else {
       this.#attempt = {
@@ -128,6 +133,10 @@ export class OutgoingTransfer {
     }
   }
 
+  /**
+   * Handles a follower's reply to the offer. `wouldStay` is false if the follower's own `preferredLeaders` does not
+   * list it, so that it would hand over again.
+   */
   replyReceived(learner: ServedLearner, { isAvailable, wouldStay, impairment }: SuccessionReply): void {
     const attempt = this.#attempt;
     if (attempt === undefined) return;
@@ -177,6 +186,7 @@ export class OutgoingTransfer {
     return containsAllQuorums(this.#context.view, new Set([...others, ...followers.map(({ sid }) => sid)]));
   }
 
+  /** Returns why the transfer is not even attempted, or undefined if it can begin. */
   #rejection(requested: number | undefined, blocker: string | undefined): string | undefined {
     if (this.#context.isStopping && this.#context.ensemble.hasApacheTiming) return "apacheTiming is set";
     if (requested !== undefined && !this.#mayLead(requested))
@@ -191,8 +201,8 @@ export class OutgoingTransfer {
 
   /**
    * Whether this server is stopping, and `followers` are no quorum without it. It must not hand over then, because the
-   * successor would grant sessions until it notices that its quorum has gone. Two voters with an oracle are the
-   * exception, because the oracle may let the successor lead alone.
+   * successor would grant sessions until it notices that its quorum has gone. Two voters with an oracle (`oracle.ts`)
+   * are the exception, because the oracle may let the successor lead alone.
    */
   #leavesNoQuorum(followers: readonly ServedLearner[] = this.#followers): boolean {
     const { isStopping, oracle, view } = this.#context;
@@ -281,7 +291,10 @@ export class OutgoingTransfer {
     }
   }
 
-  /** The successor is notified first, because the others connect to it. */
+  /**
+   * Sends HANDOVER to the Menagerie learners that serve. The successor is notified first, because the others connect to
+   * it.
+   */
   #direct(successor: ServedLearner, listener: TransferListener): void {
     const { lastZxid, peerOutbox } = this.#context;
     const packet = encodeSuccessor(lastZxid, successor.sid);

@@ -7,6 +7,7 @@ import type { Leadership } from "./leadership.ts";
 const RECENT_COUNT = 5;
 
 interface Timing {
+  /** The timed PING that has no reply yet, with the last proposal that was sent before it. */
   awaited: { readonly token: Zxid; readonly sentMs: number; readonly lastProposed: Zxid } | undefined;
   recentMs: readonly number[];
 }
@@ -14,7 +15,8 @@ interface Timing {
 /**
  * Times a leader's regular PINGs for the metrics, and tells from the replies which proposals a learner has received.
  * Every learner, Apache's too, replies to a PING without waiting for its disk, and copies the zxid into its reply. A
- * timed PING has a token as its zxid, which distinguishes its reply from the other PINGs that the learner sends.
+ * timed PING has a token as its zxid (`Leadership.nextPingToken`), which distinguishes its reply from the other PINGs
+ * that the learner sends.
  */
 export class PingTimes {
   readonly #context: PeerContext;
@@ -36,6 +38,10 @@ export class PingTimes {
     return timing.awaited.token;
   }
 
+  /**
+   * Handles a learner's PING. The link keeps its order, so the reply shows that all proposals before the leader's PING
+   * have arrived. An untimed PING has the last of those as its zxid.
+   */
   replied(learner: ServedLearner, zxid: Zxid): void {
     const timing = this.#timings.get(learner);
     if (timing?.awaited?.token !== zxid) {

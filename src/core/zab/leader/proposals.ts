@@ -36,7 +36,7 @@ export interface Outstanding {
   readonly reconfig: Membership | undefined;
 }
 
-/** A packet that is due to a learner. */
+/** A reply to a learner's REVALIDATE that waits for a commit. See {@link Proposals.reply}. */
 interface PendingPacket {
   readonly learner: ServedLearner;
   readonly packet: Packet;
@@ -60,6 +60,8 @@ export interface Activation {
  * The leader's broadcast (quorum-protocol 4.4). Each txn is encoded once, and goes to the followers and to the leader's
  * log when the {@link BatchPacer} allows. It is committed when all of its quorums have it on disk and all earlier txns
  * are committed.
+ *
+ * The leader's request pipeline calls {@link propose} for each txn, and `Leader` calls {@link advance} after each ACK.
  */
 export class Proposals implements Broadcast {
   readonly #context: PeerContext;
@@ -72,6 +74,7 @@ export class Proposals implements Broadcast {
   readonly #pacer = new BatchPacer();
   /** How many proposals at the end of `#outstanding` are in no log yet, because they wait for their batch. */
   #unsent = 0;
+  /** Caches the quorum systems of the view `#systemsOf`, so that they are not computed for each proposal. */
   #systems: readonly QuorumSystem[] = [];
   #systemsOf: QuorumView | undefined;
   #proposed: Zxid;
@@ -152,9 +155,10 @@ export class Proposals implements Broadcast {
     this.#outstandingBytes += packet.length;
     this.#unsent++;
     this.#pacer.proposed(session, zxid, context.nowMs);
-    // A reconfig never waits for its batch. This turn stores its configuration as proposed, and the txn must reach the
-    // log first, or a restarted server could complete a reconfig whose txn it lacks (fault scenario F46). Nor does a
-    // proposal wait if this turn writes to the log anyway, because it can share that flush.
+    // A reconfig never waits for its batch. The host stores its configuration as proposed in this turn of the event
+    // loop, and the txn must reach the log first, or a restarted server could complete a reconfig whose txn it lacks
+    // (fault scenario F46). Nor does a proposal wait if this turn writes to the log anyway, because it can share that
+    // flush.
     if (reconfig !== undefined || context.outbox.hasAppends || context.ensemble.hasApacheTiming) this.send();
     else this.sendIfDue();
     return entry;
@@ -256,6 +260,7 @@ export class Proposals implements Broadcast {
       if (learner.hasAcked(zxid) && !learner.isObserver) acked.add(learner.sid);
     }
     if (systems.every((system) => system.containsQuorum(acked))) return true;
+    // With two voters, the oracle (`oracle.ts`) may substitute for the follower that is absent.
     return this.#context.oracle?.confirms(zxid, systems, acked) === true;
   }
 
@@ -321,6 +326,7 @@ export class Proposals implements Broadcast {
     }
   }
 
+  /** Sends a COMMIT, unless the follower's COMMITs are held back until UPTODATE (`ServedLearner.heldCommits`). */
   #sendCommit({ heldCommits, link }: ServedLearner, commit: Packet): void {
     if (heldCommits === null) this.#context.peerOutbox.send(link, commit);
     else heldCommits.push(commit);

@@ -9,8 +9,8 @@ import type { ServedLearners } from "../serving-learners/served-learners.ts";
 import type { Leadership } from "./leadership.ts";
 
 /**
- * If a follower has not been known to follow for this fraction of the detection time, it may have left this leader
- * since it sent the packet that has just arrived.
+ * If a follower has not been known to follow for this fraction of `leaderChange.detectionTime`, it may have left this
+ * leader since it sent the packet that has just arrived.
  */
 const GAP_MAX = 3 / 4;
 
@@ -21,7 +21,8 @@ interface Waiter {
 
 /**
  * Determines whether a quorum still followed this leader at a given time. The leader needs to know that before it
- * confirms a session, for its own clients or for a learner's.
+ * confirms a session, for its own clients or for a learner's. To *confirm* a session is to tell the client's server
+ * that the session is alive, so that the server may keep that client connected.
  *
  * A leader that has been replaced may not have noticed. If it kept confirming sessions, their clients would stay
  * connected while the new leader expires those sessions and gives their locks to others.
@@ -66,7 +67,10 @@ export class QuorumContact implements QuorumAccess {
     } else learner.followedAtMs = nowMs;
   }
 
-  /** Whether the learner may have reported this leader as silent since it was last known to follow. */
+  /**
+   * Whether the learner may have reported this leader as silent, and left it, since it was last known to follow. Only a
+   * Menagerie follower leaves before `syncLimit` (`failure-detection/leader-monitor.ts`).
+   */
   mayHaveLeft({ followedAtMs, isObserver, isOurs, phase }: ServedLearner): boolean {
     const { ensemble, nowMs } = this.#context;
     const mayLeaveEarly = isOurs && !isObserver && phase === "serving" && ensemble.detectionTimeMs > 0;
@@ -84,6 +88,7 @@ export class QuorumContact implements QuorumAccess {
     const onContact = new Set([sid]);
     // Only followers count. An observer that a reconfig is turning into a voter does not acknowledge proposals yet.
     for (const learner of this.#learners) {
+      // With `apacheTiming` there are no leases, and every connected follower counts, as in Apache.
       const hasFollowed = !hasLeases || learner === asking || learner.followedAtMs >= sinceMs;
       if (learner.isForwarding && !learner.isObserver && hasFollowed) onContact.add(learner.sid);
     }
@@ -100,6 +105,7 @@ export class QuorumContact implements QuorumAccess {
     const waiters = this.#waiters.get(asking) ?? new Fifo<Waiter>();
     waiters.push({ sinceMs, onContact });
     this.#waiters.set(asking, waiters);
+    // A PING that was sent at `sinceMs` or later will bring the contact, so another one is not needed.
     if (hasContact || this.#pingedMs >= sinceMs) return;
     this.#pingedMs = this.#context.nowMs;
     this.#learners.ping(this.#leadership.lastProposed);

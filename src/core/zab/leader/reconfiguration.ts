@@ -10,7 +10,10 @@ import type { PeerContext } from "../peer-context.ts";
 import type { ServedLearners } from "../serving-learners/served-learners.ts";
 import type { Outstanding } from "./proposals.ts";
 
-/** The leader's handling of reconfig requests (quorum-protocol 5.3, 5.7). */
+/**
+ * The leader's handling of reconfig requests (quorum-protocol 5.3, 5.7). The request pipeline calls {@link decide} and
+ * {@link propose} for such a request. When the txn commits, `Proposals` calls {@link designate}.
+ */
 export class Reconfiguration implements ReconfigHandler {
   readonly #context: PeerContext;
   readonly #learners: ServedLearners;
@@ -23,11 +26,17 @@ export class Reconfiguration implements ReconfigHandler {
     this.#learners = learners;
   }
 
-  /** Whether a pending reconfig ends this leadership. Nothing is proposed after it, as in any transfer. */
+  /**
+   * Whether a pending reconfig ends this leadership. The leader proposes nothing after such a reconfig, so that a
+   * follower that has acknowledged it has every txn, and can take over.
+   */
   get isLeaving(): boolean {
     return this.#isLeaving;
   }
 
+  /**
+   * Checks a reconfig that would get this zxid. Returns the text of the new configuration, or the error for the client.
+   */
   decide(request: ReconfigRequest, zxid: Zxid): string | ErrorCode {
     const connected = new Set([this.#context.sid]);
     // Observers send no acknowledgements. A reconfig that needed one for its quorum would block all later writes.
@@ -50,6 +59,9 @@ export class Reconfiguration implements ReconfigHandler {
     return formatMembership(this.#decided);
   }
 
+  /**
+   * Makes the configuration that {@link decide} has accepted the proposed one. Txns need its quorum too from now on.
+   */
   propose(): void {
     if (this.#decided === undefined) return;
     this.#isLeaving = !this.#keepsLeading(this.#decided);

@@ -20,8 +20,15 @@ interface WaitingSync {
 interface Round {
   /** The zxid of its PINGs. */
   readonly token: Zxid;
-  /** How often the oracle had been queried before the round. */
+  /**
+   * How often the oracle (`oracle.ts`) had been queried before the round. If it substitutes for a follower, only a
+   * later query confirms the leader.
+   */
   readonly oracleQueries: number;
+  /**
+   * The followers that have been sent the PING. `confirmed` has the ids of those that have replied, and the leader's
+   * own.
+   */
   readonly pinged: Set<ServedLearner>;
   readonly confirmed: Set<number>;
 }
@@ -39,7 +46,12 @@ export class SyncRounds {
   readonly #leadership: Leadership;
   readonly #learners: ServedLearners;
   readonly #waiting = new Fifo<WaitingSync>();
+  /** The round in progress. Only one is open at a time, so all syncs that arrive meanwhile share the next. */
   #open: Round | undefined;
+  /**
+   * Rounds are numbered from 1. This is the number of the last one that has begun, and `#completed` that of the last
+   * one that is confirmed.
+   */
   #begun = 0;
   #completed = 0;
 

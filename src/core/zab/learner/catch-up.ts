@@ -25,7 +25,12 @@ const UNDECIDED: NewLeader = Object.freeze({ zxid: ZXID_ZERO, membership: null }
 
 /**
  * Synchronizes a learner with its leader's history, in memory and on disk. It covers the steps from DIFF, TRUNC or SNAP
- * to the acknowledgement of NEWLEADER (quorum-protocol 3.5).
+ * to the acknowledgement of NEWLEADER (quorum-protocol 3.5). `Learner` passes it those packets, and the results of the
+ * storage jobs that it starts.
+ *
+ * The sync also decides the fate of the clients that this member has kept connected through the election
+ * (`client-hold.ts`). They stay after DIFF, and after a TRUNC that removes no txn that they have seen. A snapshot
+ * disconnects them.
  */
 export class CatchUp {
   readonly #context: PeerContext;
@@ -37,7 +42,10 @@ export class CatchUp {
   /** Set if there is no usable data or the log could not be truncated. The learner then requests the entire state. */
   #requestsSnapshot: boolean;
   #mode: SyncMode | undefined;
-  /** What is known about the local txns that this sync removes. The host sets them aside with that evidence. */
+  /**
+   * Whether the local txns that this sync removes may have been acknowledged. The host keeps them in separate files,
+   * together with that evidence (docs/internals/storage.md#set-aside-files).
+   */
   #dropped: DroppedTxns | undefined;
   #newLeader: NewLeader = UNDECIDED;
   /** The proposal whose commit a damaged server awaits before it installs the leader's state. */
@@ -80,6 +88,7 @@ export class CatchUp {
       );
       return;
     }
+    // A leader that lacks committed txns of this member must not replace them (`history-check.ts`).
     const verdict = checkSync(
       this.#context,
       this.#link,
@@ -93,13 +102,15 @@ export class CatchUp {
     switch (type) {
       case PacketType.DIFF:
         this.#chosen("DIFF", zxid);
+        // This learner has reported an empty log, so the DIFF is the whole history and replaces the local data.
         if (this.#requestsSnapshot) {
           this.#replaceAll();
         } else this.#context.hold.keepUpTo(lastZxid);
         this.#startSyncing(this.#context.lastZxid);
         break;
       case PacketType.TRUNC:
-        // We reported an empty log, so there is nothing to truncate. Accepting this would make both sides loop forever.
+        // This learner has reported an empty log, so there is nothing to truncate. If it accepted the TRUNC, both sides
+        // would repeat this exchange forever.
         if (this.#requestsSnapshot) {
           throw new JuteError(`TRUNC to ${zxidText(zxid)}, although this server reported an empty log`);
         }
@@ -122,6 +133,7 @@ export class CatchUp {
     }
   }
 
+  /** Describes the txns that a truncation to `zxid` removes. */
   #droppedAbove(zxid: Zxid): DroppedTxns {
     const { after, evidence } = this.#dropped!;
     return { after: evidence === "unknown" ? zxid : (Math.min(after, zxid) as Zxid), evidence };
@@ -186,6 +198,7 @@ export class CatchUp {
   /** Adopts the database that was decoded from the leader's snapshot. */
   received(database: Database): void {
     this.#context.database = database;
+    // The snapshot may contain parts of later txns, so the digests cannot be checked until NEWLEADER.
     database.beginFuzziness();
     this.#startSyncing(this.#proposals.last);
   }
@@ -304,6 +317,8 @@ export class CatchUp {
     const context = this.#context;
     this.#proposals.applyCommitted();
     if (this.#isFullSync) context.database.endFuzziness();
+    // An observer without a log keeps the tree in memory only. If its disk is damaged, it writes a snapshot to repair
+    // that.
     if (!this.#link.isLogging && !this.#mustStoreHistory && !context.isDamaged) {
       context.hasUnlogged = true;
       context.isDatabaseLost = false;
@@ -311,6 +326,7 @@ export class CatchUp {
       return;
     }
     this.#link.phase = "installing";
+    // The link does not time out while this server waits for its own disk.
     this.#link.deadlineMs = Number.POSITIVE_INFINITY;
     // The snapshot replaces the whole local log. Any reconfig that the leader has is in its tree or in NEWLEADER.
     if (this.#isFullSync) this.#dropReconfigAbove(ZXID_ZERO);

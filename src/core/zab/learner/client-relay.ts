@@ -24,6 +24,10 @@ const PING_BYTES_MAX = 256 * 1024;
 /**
  * Relays requests to the leader on behalf of this server's clients and the observers it serves, and routes the replies
  * back (quorum-protocol 3.12, 3.15, 3.16).
+ *
+ * `Learner` gives it to the request pipeline as its access to the leader. It also reports the active sessions. A client
+ * stays connected only for the length of its *lease*, unless the leader confirms such a report by replying to a *probe*
+ * (`session-probe.ts`, docs/internals/session-leases.md).
  */
 export class ClientRelay implements LeaderAccess {
   readonly #context: PeerContext;
@@ -34,6 +38,7 @@ export class ClientRelay implements LeaderAccess {
   readonly #revalidationRequesters = new Fifo<ServedLearner | null>();
   /** Probes have a queue of their own, because their replies may overtake the replies to revalidations. */
   readonly probes: LeaderProbes;
+  /** The zxid of the leader's last PING. A report of sessions that the leader has not requested repeats it. */
   #pingedZxid: Zxid = ZXID_ZERO;
   #master: ObserverMaster | undefined;
 
@@ -71,7 +76,9 @@ export class ClientRelay implements LeaderAccess {
     const { ids, operation, sessionId } = request;
     // A connection is superseded by another handshake for its session, or by a later write through another server. Its
     // delayed writes must fail, or they could take effect after the client's later writes. The leader would not reject
-    // them if a handshake that the client has abandoned has made this server the session's owner again.
+    // them if a handshake that the client has abandoned has made this server the session's owner again, which is the
+    // server whose writes the leader accepts. An observer master also checks the write against its observers'
+    // handshakes (`session-fence.ts`).
     const frame =
       request.session?.connectionOrder === "superseded"
         ? failingFrame(request.frame)
@@ -99,6 +106,10 @@ export class ClientRelay implements LeaderAccess {
     this.#link.send(encodeWithData(PacketType.REVALIDATE, ZXID_NONE, body.bytes()));
   }
 
+  /**
+   * Whether a probe is waiting, the leader has been silent for at least `ms`, and this member's leases are not extended
+   * (`leases/lease-promises.ts`).
+   */
   isCutOffFor(ms: number): boolean {
     const { nowMs, promises } = this.#context;
     if (!this.#context.hasLeases) return false;
@@ -116,7 +127,8 @@ export class ClientRelay implements LeaderAccess {
   }
 
   /**
-   * Replies to a LEASE. The active sessions are reported first, because the reply consents to the expiry of the rest.
+   * Replies to a LEASE (`leases/lease-rounds.ts`). The active sessions are reported first, because the reply consents
+   * to the expiry of the rest.
    */
   lease(query: LeaseMessage): void {
     const { nowMs, promises } = this.#context;
@@ -126,6 +138,7 @@ export class ClientRelay implements LeaderAccess {
     this.#link.send(encodeLease({ ...query, followerMs: nowMs, holders, released: [], timing }));
   }
 
+  /** Handles the leader's reply to a REVALIDATE, which belongs to a probe, to an observer or to a local client. */
   revalidated(zxid: Zxid, data: Uint8Array): void {
     if (isProbe(data)) {
       this.probes.replied();
@@ -149,8 +162,9 @@ export class ClientRelay implements LeaderAccess {
     const body = new JuteWriter(64);
     const { promises, server } = this.#context;
     if (server !== null && this.#link.isLeaderOurs) writeMemoryReport(body, server.memory);
-    // A leader that asks for no consent, such as Apache's, knows nothing of promises. This member can then keep its
-    // promises only by reporting every session as active, so that none expires.
+    // This member may have promised another one that no session expires for now (`leases/lease-promises.ts`). A leader
+    // that asks for no consent to expiry, such as Apache's, knows nothing of promises. This member can then keep them
+    // only by reporting every session as active.
     const reportsAll = !this.#link.asksConsent && promises.hasPromised;
     const reported = reportsAll ? server?.sessions.sessions() : server?.sessions.takeTouched();
     for (const { id, timeoutMs, isClosing, isLocal } of reported ?? []) {

@@ -1,3 +1,7 @@
+// A learner's checks that following its leader loses no acknowledged write (decision 44). A leader whose quorum has
+// lost its data may lack such writes, and Zab would make the learner drop them. These functions collect what is known
+// of both histories, and `lineage/verdict.ts` judges it. `lineage/lineage.ts` defines the terms *lineage*, *last
+// change* and *sample*.
 import { makeZxid, ZXID_NONE, type Zxid } from "../../../protocol/zxid.ts";
 import { areRelated, shareZnode } from "../lineage/compare-histories.ts";
 import {
@@ -15,8 +19,9 @@ import type { RoleEnd } from "../role.ts";
 import type { LeaderLink } from "./leader-link.ts";
 
 /**
- * Decides from LEADERINFO whether this member may follow leader `sid`, before it accepts the epoch (decision 44).
- * Apache sends no `offer`, so its history is guessed from the epoch, and {@link checkSync} judges it again.
+ * Decides from LEADERINFO whether this member may follow leader `sid`, before it accepts the epoch. The `offer` is the
+ * leader's description of its history. Apache sends none, so its history is guessed from the epoch, and
+ * {@link checkSync} judges it again.
  */
 export function checkLeader(
   own: PeerContext,
@@ -36,7 +41,8 @@ export function checkLeader(
   const verdict = judge({ ...own.history, root: ownRoot }, { ...guess, lineage: offer, root, lastChange });
   if (verdict.kind !== "join" || offer.epochs.every(({ base }) => base <= verdict.dropped.after))
     return verdict;
-  // This member lacks the last proposal of some epoch, and an operator's restore is always such a proposal.
+  // This member lacks the last proposal of some epoch. That proposal may have replaced all data, because an operator's
+  // restore is always the last proposal of its epoch (`restoring-leader.ts`).
   return { ...verdict, dropped: { ...verdict.dropped, mayBeRestore: true } };
 }
 
@@ -70,13 +76,16 @@ export function checkSync(
   const leader = { ...guessedHistory(link.leaderSid, epoch), lineage };
   const verdict = link.verdict ?? judge(own, leader);
   // No ensemble is known to have a copy of a standalone server's data. If the sync replaces such data, and the leader
-  // may lack it, it is set aside as doubtful, so that an operator is told.
+  // may lack it, the host keeps a copy marked as doubtful, and an operator is told.
   const isAtRisk = verdict.kind === "join" && verdict.dropped.evidence === "unknown" && isStandalone(own);
   if (!isAtRisk || keepsLog || isEmpty(own)) return verdict;
   return { ...verdict, dropped: { ...verdict.dropped, evidence: "doubtful" } };
 }
 
-/** Returns whether the member joins. If not, it stays out from now on, and its role has ended. */
+/**
+ * Acts on the verdict, and returns whether the member joins. If not, it records the rejection, which keeps the member
+ * out of that history's elections, and ends the role.
+ */
 export function joinsOrStaysOut(
   verdict: HistoryVerdict,
   { lineage }: PeerContext,

@@ -18,10 +18,14 @@ interface Target extends Endpoint {
 }
 
 /**
- * Connects to the leader by dialling all of its addresses in parallel and keeping the first connection that opens.
+ * Connects a `Learner` to its leader by dialling all of its addresses in parallel and keeping the first connection that
+ * opens.
  *
  * An observer with `observerMasterPort` first tries the followers, one at a time in random order. It falls back to the
  * leader if none replies or there are none, as when the leader alone is a quorum (fault scenario F54).
+ *
+ * A *lane* is a list of addresses that are tried one at a time. Each address of the leader has a lane of its own. The
+ * followers, which are called *masters* when they serve observers, share one lane.
  */
 export class LeaderDial {
   readonly #context: PeerContext;
@@ -98,14 +102,16 @@ export class LeaderDial {
     if (lane === undefined) return false;
     this.#triedSid = lane.sid;
     this.#suspended = { lanes: this.#lanes, opened: lane, laneEndMs: this.#laneEndMs };
+    // The link now belongs to the learner, so `stop` must not close it with the other attempts.
     lane.link = 0;
     this.stop();
     return true;
   }
 
   /**
-   * Continues after the opened link has closed without a reply, which counts as a refused connection. A proxy accepts
-   * a connection first, and closes it when it finds that the new leader does not listen yet.
+   * Continues after the opened link has closed without a reply, which counts as a refused connection. That happens
+   * behind a TCP proxy, which accepts a connection first, and closes it when it finds that the new leader does not
+   * listen yet.
    */
   resume(reason: string): void {
     const { lanes, opened, laneEndMs } = this.#suspended!;
@@ -224,7 +230,10 @@ function leaderOf({ view: { committed, lastSeen } }: PeerContext, leaderSid: num
   return spec?.addresses.map(({ host, quorumPort }) => ({ sid: leaderSid, host, port: quorumPort })) ?? [];
 }
 
-/** Returns the addresses of the followers that may serve this observer, shuffled. Empty if it must use the leader. */
+/**
+ * Returns the addresses of the followers that may serve this observer, shuffled. Empty if it must use the leader. A
+ * server that this observer has just found silent is left out.
+ */
 function mastersOf(
   { view, ensemble, options, sid, learnerType, silentSid }: PeerContext,
   leaderSid: number,

@@ -8,7 +8,13 @@ const AWAITED: Readonly<Record<ExpiryWait, string>> = {
   member: "members that may still serve clients under extended leases",
 };
 
-/** Logs and counts the start of a wait that keeps the locks of dead clients beyond their timeout. */
+/**
+ * Logs and counts that the leader has begun to delay the expiry of sessions, which keeps the locks of dead clients
+ * beyond their timeout. docs/internals/session-leases.md#release-of-a-dead-clients-locks explains the delays and their
+ * bound.
+ *
+ * @param members the servers that the leader waits for, if the reason is `member`
+ */
 export function reportExpiryWait(
   context: PeerContext,
   reason: ExpiryWait,

@@ -19,22 +19,26 @@ interface PromisingMember {
 
 /** A promise outlasts its extension by this time, in which clients notice the closed connection and reconnect. */
 export const MARGIN_TICKS = 1;
-/** A revoked extension lasts this much longer, so that the leader can confirm the sessions before their leases end. */
+/**
+ * An extension that is given up lasts this much longer, so that the leader can confirm the sessions before their leases
+ * end.
+ */
 const REVOKED_TICKS = 1 / 2;
-/** The extension that a follower gets from the other voters while their leader is silent. */
+/** The length of the extension that a follower gets from the other voters while their leader is silent. */
 const SILENCE_TICKS = 2;
 
 /**
  * Keeps the promises that this voter has made to other members, and the extension of its own leases.
  *
- * A member that gets no confirmation from its leader closes its client connections when their leases end, because the
- * others could expire those sessions and give their locks to somebody else. That is unnecessary while no session can
- * expire. A voter can therefore *promise* a member, the *holder* of the promise, to consent to no expiry until that
- * member has reported its active sessions. A member that has the promises of a quorum *extends* its leases.
+ * A client's *lease* is the time for which it stays connected without the leader's confirmation of its session. A
+ * member closes a connection whose lease has ended, because the others could expire that session and give its locks to
+ * somebody else. That is unnecessary while no session can expire. A voter can therefore *promise* a member, the
+ * *holder* of the promise, to consent to no expiry until that member has reported its active sessions. A member that
+ * has the promises of a quorum *extends* its leases.
  *
  * Every promise must outlast the extension that rests on it. If a promise ended first, the leader could expire a
  * session whose client is still being answered by the holder, and two clients would hold one lock.
- * docs/internals/session-leases.md has the whole argument.
+ * docs/internals/session-leases.md#extended-leases has the whole argument, and `lease-rounds.ts` has the leader's side.
  */
 export class LeasePromises {
   readonly extension: LeaseExtension = new LeaseExtension();
@@ -45,7 +49,10 @@ export class LeasePromises {
   readonly #ordered = new Map<number, number>();
   readonly #assumed = new Map<number, number>();
   readonly #duringSilence = new Map<number, number>();
-  /** For each voter, when this member sent the latest `extend` request that the voter has granted. */
+  /**
+   * For each voter, when this member sent the latest request for a promise (`extend` in
+   * `failure-detection/status-message.ts`) that the voter has granted.
+   */
   readonly #granted = new Map<number, number>();
   /**
    * Until this time, some member may have an extension that was computed from `#otherTiming`, not from our settings.
@@ -131,7 +138,7 @@ export class LeasePromises {
    * Promises are not stored, so a voter that restarts has forgotten them. After a reconfig, an extension may rest on
    * the promises of the old voters, which a quorum of the new ones need not include. In both cases a quorum could
    * otherwise consent to an expiry while a member still serves its clients under an extension. An ensemble with an
-   * oracle has no extensions, so nothing is assumed there.
+   * oracle (`oracle.ts`) has no extensions, so nothing is assumed there.
    */
   assume(holders: Iterable<number>): void {
     if (this.#context.oracle !== undefined) return;
@@ -156,6 +163,7 @@ export class LeasePromises {
       for (const [holder, endMs] of promises)
         if (released.includes(holder)) promises.set(holder, Math.min(endMs, releasedMs));
     if (!holders.includes(sid)) this.revoke();
+    // `followerMs` is the end of the extension on this member's clock, or 0 while no quorum has promised it.
     else if (followerMs > nowMs && this.agreesWith(timing)) this.#extend(followerMs);
   }
 
@@ -186,7 +194,9 @@ export class LeasePromises {
       this.#extend(requestedMs + SILENCE_TICKS * tickMs);
   }
 
-  /** The simulator also compares the extension with the promises of the other members. */
+  /**
+   * Checks this member's own state. The simulator also compares its extension with the promises of the other members.
+   */
   checkInvariants(): void {
     const { nowMs, oracle } = this.#context;
     const { sinceMs, untilMs } = this.extension;

@@ -14,14 +14,17 @@ interface Reply extends LeaseMessage {
 
 /**
  * Runs the leader's rounds of LEASE packets. In a round, the leader sends LEASE to its followers, and each follower
- * reports its active sessions and replies. The rounds have two purposes:
+ * reports its active sessions and replies. A voter can *promise* a member to let no session expire without that
+ * member's report. With the promises of a quorum, the member can *extend* its leases: it keeps its clients connected
+ * while it does not hear the leader. The rounds have two purposes:
  *
  * - Consent. A session that has timed out expires only after a quorum has replied, and after every member to which that
  *   quorum has made a promise has reported too. Such a member may still be answering the session's client.
  * - Extension. If the running voters are no quorum without some member, that member becomes a *holder*. The leader
  *   orders promises to the holders, and tells them how long they may extend their leases once a quorum has replied.
  *
- * `lease-promises.ts` explains promises, and docs/internals/session-leases.md has the argument.
+ * `Leader` drives the rounds, and `lease-promises.ts` keeps each voter's promises. docs/internals/session-leases.md has
+ * the argument.
  */
 export class LeaseRounds {
   readonly #context: PeerContext;
@@ -68,8 +71,8 @@ export class LeaseRounds {
   }
 
   /**
-   * Begins a round when a session has timed out, and with each regular ping while there are promises or waiting
-   * sessions.
+   * Begins a round when a session has timed out. While there are holders, promises or sessions that wait to expire, it
+   * also begins one with each regular ping.
    */
   tick(isPingDue: boolean): void {
     const { nowMs, promises } = this.#context;
@@ -104,7 +107,8 @@ export class LeaseRounds {
 
   /**
    * Called when this leader begins to serve, and when a learner joins it. It begins a round, in order to release the
-   * promises that a restarted follower has assumed, or that the larger quorum no longer needs.
+   * promises that are no longer needed with one more follower. A restarted follower has also forgotten its promises,
+   * and *assumes* one to every voter until a round releases them.
    */
   joined(): void {
     this.#servingSinceMs = Math.min(this.#servingSinceMs, this.#context.nowMs);
@@ -124,6 +128,10 @@ export class LeaseRounds {
     this.#holdersRound = this.#round + 1;
   }
 
+  /**
+   * Notes when a follower's link has ended, because the promises to it can be released once it has been absent for long
+   * enough.
+   */
   left({ isObserver, phase, sid }: ServedLearner): void {
     if (!isObserver && phase === "serving") this.#leftMs.set(sid, this.#context.nowMs);
   }
@@ -190,6 +198,7 @@ export class LeaseRounds {
     return !learner.makesPromises || this.#knowsHolders(learner);
   }
 
+  /** Begins a round: orders promises to the holders, and releases the promises to members that have no extension. */
   #start(): void {
     const { nowMs, peerOutbox, promises, sid } = this.#context;
     const followers = this.#followers;

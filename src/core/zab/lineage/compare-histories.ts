@@ -1,5 +1,9 @@
-// The facts that follow from two histories. `verdict.ts` draws the conclusions, and docs/internals/repair.md explains
-// which evidence is a proof and which only a suspicion.
+// The facts that follow from comparing two servers' histories, in an election or before one server follows the other.
+// `lineage.ts` defines a history and its parts: the *lineage* of its epochs, the *base* and id of each epoch, and the
+// *sample* of its oldest znodes. `verdict.ts` draws the conclusions, and docs/internals/repair.md explains which
+// evidence is a proof and which only a suspicion.
+//
+// A history *began from nothing* if servers without any data elected its first leader. That epoch is its *origin*.
 import { counterOf, epochOf, makeZxid, ZXID_NONE, ZXID_ZERO, type Zxid } from "../../../protocol/zxid.ts";
 import {
   type EpochStart,
@@ -28,7 +32,10 @@ export function originOf({ epochs: [first] }: Lineage): EpochStart | undefined {
   return first?.base === ZXID_ZERO && first.isUnverified ? first : undefined;
 }
 
-/** Whether the two histories have txns, and their origins, times or addresses suggest that they have no common past. */
+/**
+ * Whether the two histories have txns, and their origins, times or addresses suggest that they have no common past.
+ * Addresses enter through `provenance`, which says whether a server of the present configuration wrote the data.
+ */
 export function suggestOtherOrigins(a: History, b: History): boolean {
   if (a.lastZxid <= ZXID_ZERO || b.lastZxid <= ZXID_ZERO || areRelated(a.lineage, b.lineage)) return false;
   if (originOf(a.lineage) && originOf(b.lineage)) return true;
@@ -40,14 +47,15 @@ export function suggestOtherOrigins(a: History, b: History): boolean {
   return haveIds && (a.provenance === "non-member" || b.provenance === "non-member");
 }
 
-/** Whether a Menagerie leader has written one of the epochs. */
+/** Whether a Menagerie leader has begun one of the epochs. The epochs of Apache leaders have the id 0. */
 export function hasIds({ epochs }: Lineage): boolean {
   return epochs.some(({ id }) => id !== 0);
 }
 
 /**
- * Whether the two histories are of two ensembles: both began from nothing, or one did and has none of the other's oldest
- * znodes. Times and addresses alone never suffice.
+ * Whether the two histories belong to different ensembles. That holds if both began from nothing in different
+ * elections. It also holds if one began from nothing, has none of the other's oldest znodes, and times or addresses
+ * contradict a common past. Times and addresses alone never suffice, because clocks and addresses change.
  */
 export function areForeign(a: History, b: History): boolean {
   if (!haveEnsembleData(a, b) || !suggestOtherOrigins(a, b)) return false;
@@ -69,6 +77,7 @@ export function contradictOrigin(a: History, b: History): boolean {
   return haveEnsembleData(a, b) && [a, b].some(({ lineage }) => originOf(lineage)) && haveDisjointTrees(a, b);
 }
 
+/** Whether both histories have changed znodes, and an ensemble has written both. */
 function haveEnsembleData(a: History, b: History): boolean {
   return [a, b].every((each) => !isEmpty(each) && !isStandalone(each));
 }
@@ -113,6 +122,7 @@ function lacksZnodeOf(a: History, b: History): boolean {
   // If `a` has reached the last zxid of `b`, it would have applied every delete of `b`. A znode that `a` still has was
   // therefore not deleted by `b`.
   const mayHaveDeleted = ofB.hasDeleted && !hasZxid(a, ofB.zxid);
+  // A full sample of `b` leaves out the znodes that are newer than its last entry.
   const sampledBelow = ofB.oldest[SAMPLED_MAX - 1]?.czxid ?? OPEN_END;
   return ofA.oldest.some(({ czxid, ctime }) => {
     const twin = ofB.oldest.find((each) => each.czxid === czxid);
@@ -155,7 +165,7 @@ export function firstSuspectEpoch({ inherited: txn }: Lineage, other: Lineage): 
   return other.epochs.find(({ id }) => id !== 0);
 }
 
-/** Whether the lineage reaches back far enough to show if its history has this txn. */
+/** Whether the lineage reaches back far enough to show whether its history has this txn. */
 export function covers({ epochs: [first] }: Lineage, zxid: Zxid): boolean {
   if (first === undefined) return false;
   return epochOf(zxid) >= (first.base === ZXID_NONE ? first.epoch : epochOf(first.base));
@@ -194,6 +204,7 @@ function limitFor(zxid: Zxid, own: Lineage, other: History): Zxid {
   if (zxid <= ZXID_ZERO || counterOf(zxid) === 0) return zxid;
   if (reuses(other.lineage, own, epochOf(zxid))) return startOf(own, epochOf(zxid))?.base ?? ZXID_ZERO;
   const end = other.standaloneAfter ?? other.lastZxid;
+  // With an open end, `other` may have continued in later epochs, so its end rules out only txns of the same epoch.
   if (zxid > end && (other.lastZxid !== OPEN_END || epochOf(zxid) === epochOf(end))) return end;
   return other.lineage.epochs.find((start) => skips(start, zxid))?.base ?? zxid;
 }

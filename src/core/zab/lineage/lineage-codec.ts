@@ -1,4 +1,5 @@
-// How a lineage and a history are sent between servers and stored. docs/internals/repair.md has the formats.
+// How a lineage and a history (both defined in `lineage.ts`) are sent between servers and stored. Later releases have
+// appended fields, so each reader accepts bytes that end early. docs/internals/repair.md#formats has the formats.
 import { JuteError, type JuteReader } from "../../../protocol/jute-reader.ts";
 import type { JuteWriter } from "../../../protocol/jute-writer.ts";
 import { type Codec, int, long, record, vector, zxid } from "../../../protocol/record.ts";
@@ -21,9 +22,13 @@ const flag: Codec<boolean> = {
 };
 const sids = list(long, JOINED_MAX);
 const EpochStart = record("EpochStart", { epoch: int, base: zxid, id: long, isUnverified: flag });
-/** What earlier releases write. They ignore anything that follows. */
+/** The first part of a lineage. Earlier releases write only this part, and ignore anything that follows. */
 const Outline = record("Outline", { epochs: list(EpochStart, EPOCHS_MAX), joined: sids });
+/** The second part of a lineage: `inherited`, with the zxid -1 if there is none, and `founders`. */
 const Origin = record("Origin", { zxid, wallMs: long, founders: sids });
+/**
+ * The fields of a history that follow its lineage. `author` is the provenance, and `after` is `standaloneAfter` or -1.
+ */
 const Holdings = record("Holdings", {
   currentEpoch: int,
   lastZxid: zxid,
@@ -34,6 +39,7 @@ const Holdings = record("Holdings", {
 const oldest = list(record("Znode", { czxid: zxid, ctime: long }), SAMPLED_MAX);
 const RootSample = record("RootSample", { zxid, hasDeleted: flag, oldest });
 const Changes = record("Changes", { lastChange: zxid, committedChange: zxid });
+/** The end of a Menagerie leader's LEADERINFO, which describes its tree. */
 export const OFFERED_TREE: Codec<NonNullable<LineageOffer["tree"]>> = record("OfferedTree", {
   root: RootSample,
   lastChange: zxid,
@@ -68,7 +74,12 @@ export function writeHistory(writer: JuteWriter, history: History): void {
   if (lastChange !== undefined) Changes.write(writer, { lastChange, committedChange });
 }
 
-/** @param guess supplies what an earlier release does not send @throws JuteError if the bytes are incomplete */
+/**
+ * Reads the history that a server has attached to its vote.
+ *
+ * @param guess supplies the fields that an earlier release does not send
+ * @throws JuteError if the bytes are incomplete
+ */
 export function readHistory(reader: JuteReader, guess: History): History {
   const lineage = readLineage(reader);
   if (reader.remaining === 0) return { ...guess, lineage };
@@ -80,6 +91,7 @@ export function readHistory(reader: JuteReader, guess: History): History {
   return { sid: guess.sid, lineage, ...position, ...changes, provenance, standaloneAfter, root };
 }
 
+/** A codec for a vector that rejects null, and more than `lengthMax` elements. */
 function list<T>(element: Codec<T>, lengthMax: number): Codec<readonly T[]> {
   const unlimited = vector(element);
   const read = (reader: JuteReader): readonly T[] => {

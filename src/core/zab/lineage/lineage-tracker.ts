@@ -16,7 +16,10 @@ import type { SafetyStatus } from "./safety-status.ts";
 import { lastChangeInSnapshot, newestTxnOf } from "./tree-evidence.ts";
 import type { HistoryRejection } from "./verdict.ts";
 
-/** The last txn that a member knows to be committed, and the last change up to there, which earlier releases omit. */
+/**
+ * The last txn that a member knows to be committed. `committedChange` is the last txn up to there that has changed a
+ * znode, which earlier releases do not record. The host stores both, as proof of a loss if a later leader lacks them.
+ */
 export interface CommitRecord {
   readonly committed: Zxid;
   readonly committedChange?: ChangeBounds | undefined;
@@ -28,31 +31,46 @@ export type StoredLineage = Pick<History, "lineage"> & CommitRecord & Partial<Au
 /** Who wrote the data. */
 type Authorship = Pick<History, "provenance" | "standaloneAfter" | "isNative">;
 
-/** Keeps a member's lineage, its last committed txn and its standing in the ensemble up to date, across its roles. */
+/**
+ * Keeps a member's lineage (`lineage.ts`), its commit record and the reason why it does not serve up to date, across
+ * its roles. `PeerContext` has the one instance, and the host stores its contents.
+ *
+ * A new epoch is added in two steps. {@link propose}, {@link roll} or {@link follow} prepares the next lineage.
+ * {@link enter} adopts it when the member stores that epoch as its current one, and {@link abandon} drops it if the
+ * role ends first.
+ */
 export class LineageTracker {
   lineage: Lineage;
   committed: Zxid;
   committedChange: ChangeBounds | undefined;
   authorship: Authorship;
   /**
-   * The history that each member sent with its last vote. It is used if a leader's LEADERINFO has no sample of its
-   * tree. A vote that was sent again can be arbitrarily old.
+   * The history that each member sent with its last vote. It supplies the sample of a leader's oldest znodes if that
+   * leader's LEADERINFO has none. A vote that was sent again can be arbitrarily old.
    */
   readonly announced = new Map<number, History>();
   /** The last epoch in which each server was this member's leader or learner. It is not stored. */
   readonly seen = new Map<number, EpochName>();
   /**
-   * Why this member stays out. It is set when the member rejects a history, and cleared when it enters another epoch.
+   * Why this member *stays out*, which means that it keeps its data and does not follow the leader (`verdict.ts`). It
+   * is set when the member rejects a history, and cleared when it enters another epoch.
    */
   rejection: HistoryRejection | undefined;
-  /** Set while the ensemble is halted. */
+  /**
+   * Set while the ensemble is *halted*: no member serves, because a voter has proved that the leader lacks committed
+   * txns.
+   */
   halt: SafetyStatus | undefined;
-  /** The lower epoch with which this member votes to let more data win, until its next role ends. */
+  /**
+   * The lower epoch with which this member votes, until its next role ends. It is set when another voter has more data,
+   * which this member's real epoch would beat in the election.
+   */
   yieldedEpoch: number | undefined;
   /** The lineage that becomes this member's when it has the history of the newest epoch in it. */
   #next: Lineage | undefined;
   /** The lineage that was last given to the host to store. */
   #stored: Lineage;
+  /** Caches the results of {@link lastChangeIn} that needed a walk of the tree, or that came from the leader. */
   readonly #lastChanges = new WeakMap<Database, ChangeBounds>();
 
   /** @param database the recovered data, unless that is damaged */
@@ -71,12 +89,17 @@ export class LineageTracker {
     this.#stored = this.lineage;
     this.committed = committed;
     this.authorship = { provenance: "unknown", ...authorship };
+    // No txn in the log shows the last change. The commit record may show it, but only if the record covers the
+    // snapshot.
     if (database && database.lastChangeZxid === undefined && committed >= (database.snapshotZxid ?? lastZxid))
       this.#lastChanges.set(database, lastChangeInSnapshot(database, committedChange));
     this.committedChange = committedChange ?? (database && this.lastChangeIn(database));
   }
 
-  /** The bounds of the last txn that has changed a znode. If a snapshot hides that txn, the tree is walked once. */
+  /**
+   * The bounds of the last txn that has changed a znode. If that txn is only in a snapshot and not in the log, the tree
+   * is walked once.
+   */
   lastChangeIn(database: Database): ChangeBounds {
     const zxid = database.lastChangeZxid;
     if (zxid !== undefined) return { min: zxid, max: zxid };
@@ -84,7 +107,10 @@ export class LineageTracker {
     return this.#lastChanges.get(database)!;
   }
 
-  /** Adopts the leader's last change, if this member's snapshot hides it. */
+  /**
+   * Adopts the leader's bounds of the last change, if that txn lies within this member's snapshot, which does not show
+   * it exactly.
+   */
   adoptLastChange(database: Database, bounds: ChangeBounds): void {
     if (database.lastChangeZxid !== undefined || bounds.max > (database.snapshotZxid ?? ZXID_ZERO)) return;
     this.#lastChanges.set(database, bounds);
@@ -115,12 +141,19 @@ export class LineageTracker {
     this.rejection = this.halt = undefined;
   }
 
-  /** This member is about to lead an epoch. @param founders given if the history begins with it */
+  /**
+   * Prepares the lineage for an epoch that this member is about to lead.
+   *
+   * @param founders the configured voters, if the history begins with this epoch
+   */
   propose(start: EpochStart, founders = this.lineage.founders): void {
     this.#next = { ...withEpoch(this.lineage, start), founders };
   }
 
-  /** Notes on the leader whether its epoch rests on a member that has lost data. */
+  /**
+   * Marks the leader's epoch as *unverified*, or removes the mark. It means that the leader's quorum needed a member
+   * that has lost data.
+   */
   setUnverified(isUnverified: boolean): void {
     const changed = withEpoch(this.latest, { ...this.latest.epochs.at(-1)!, isUnverified });
     if (this.#next !== undefined) this.#next = changed;
@@ -133,8 +166,9 @@ export class LineageTracker {
   }
 
   /**
-   * This member is about to follow a leader. If it keeps no txns, it drops an unrelated lineage, which a crash could
-   * otherwise leave beside the leader's data. Returns whether there is something to store.
+   * This member is about to follow a leader. If it keeps no txns, and its own lineage is unrelated to the leader's, it
+   * drops that lineage now. A crash could otherwise leave it on disk beside the leader's data. Returns whether there is
+   * something to store.
    */
   follow(leader: Lineage, keepsTxns: boolean): boolean {
     this.#next = leader;

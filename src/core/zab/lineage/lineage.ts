@@ -1,13 +1,17 @@
 import { counterOf, epochOf, makeZxid, ZXID_NONE, ZXID_ZERO, type Zxid } from "../../../protocol/zxid.ts";
 
-/** How an epoch began. */
+/** How an epoch of a history began. The last txn before the epoch is called its *base*. */
 export interface EpochStart {
   readonly epoch: number;
   /** The leader's last txn before the epoch, or -1 if the leader did not report it. */
   readonly base: Zxid;
   /** Distinguishes two epochs of one number, which members that lost their disks can create. 0 if unknown. */
   readonly id: number;
-  /** The leader's quorum needed a member without data, which may have lost txns that it had acknowledged. */
+  /**
+   * Whether the leader's quorum needed a member without data, which may have lost txns that it had acknowledged. Txns
+   * that such an epoch leaves out may therefore have been committed. The first epoch of a new ensemble has this mark
+   * too.
+   */
   readonly isUnverified: boolean;
 }
 
@@ -23,11 +27,14 @@ export type EpochName = Pick<EpochStart, "epoch" | "id">;
 export interface Lineage {
   /** Oldest first. */
   readonly epochs: readonly EpochStart[];
-  /** The servers that have had this history on their disks. */
+  /**
+   * The servers that have had this history on their disks. It tells a member whose disk has been emptied from one that
+   * is new.
+   */
   readonly joined: readonly number[];
   /** The newest txn of data that had no lineage, such as Apache's. Its time shows how old the history is at least. */
   readonly inherited?: { readonly zxid: Zxid; readonly wallMs: number } | undefined;
-  /** The voters in the configuration with which this history began from nothing. */
+  /** The voters that were configured when servers without any data began this history. */
   readonly founders?: readonly number[] | undefined;
 }
 
@@ -40,16 +47,19 @@ export interface RootSample {
   readonly hasDeleted: boolean;
 }
 
-/** Bounds of the last txn that has changed a znode, or 0 if none has. They differ only if a snapshot hides that txn. */
+/**
+ * Bounds of the *last change*, which is the last txn that has changed a znode. Both are 0 if no txn has. They differ
+ * only if that txn is known from a snapshot alone, which does not always show its zxid.
+ */
 export interface ChangeBounds {
   readonly min: Zxid;
   readonly max: Zxid;
 }
 
-/** What a leader sends to a learner before it synchronizes it. */
+/** What a leader tells a learner about its history in LEADERINFO, so that the learner can decide whether to follow. */
 export interface LineageOffer extends Lineage {
   readonly lastProposed: Zxid;
-  /** Earlier releases and observer masters omit it. */
+  /** A sample of the leader's tree, and its last change. Earlier releases and observer masters omit them. */
   readonly tree?: { readonly root: RootSample; readonly lastChange: Zxid } | undefined;
 }
 
@@ -68,7 +78,10 @@ export interface History {
   readonly lastZxid: Zxid;
   /** A txn that is known to be committed. Later ones may be committed too. */
   readonly committed: Zxid;
-  /** No later txn has changed a znode. Undefined if that is unknown, so that every txn counts as a change. */
+  /**
+   * The last txn that may have changed a znode. It is undefined if that is unknown, and every txn then counts as a
+   * change.
+   */
   readonly lastChange?: Zxid | undefined;
   /** The last change to a znode that is known to be committed. If it is undefined, `committed` counts as one. */
   readonly committedChange?: Zxid | undefined;
@@ -76,7 +89,10 @@ export interface History {
   /** The txns after this one were written by a standalone server, under zxids that the ensemble may have used too. */
   readonly standaloneAfter?: Zxid | undefined;
   readonly root?: RootSample | undefined;
-  /** The writer of the data and one of its peers are in the present configuration. It is not sent. */
+  /**
+   * Whether the present configuration has both the server that wrote the data and one of that server's former peers. It
+   * is not sent to other servers.
+   */
   readonly isNative?: boolean | undefined;
   /**
    * Set if the server has sent at most a lineage, as Apache and earlier releases do, so that the other fields are
@@ -143,13 +159,19 @@ export function mayHaveJoined({ epochs, joined }: Lineage, sid: number): boolean
   return joined.includes(sid) || epochs[0]?.base !== ZXID_ZERO;
 }
 
-/** Maps the first txn of each epoch to the txn before it, where that is known. */
+/**
+ * Maps the first txn of each epoch to the txn before it, where that is known. The repair of a damaged log needs that to
+ * fill a gap at the start of an epoch.
+ */
 export function predecessorsIn({ epochs }: Lineage): Map<Zxid, Zxid> {
   const known = epochs.filter(({ base }) => base !== ZXID_NONE && counterOf(base) !== 0);
   return new Map(known.map(({ epoch, base }) => [makeZxid(epoch, 1), base]));
 }
 
-/** The last txn that the member holds and knows to be committed. */
+/**
+ * The last txn that the member holds and knows to be committed. It is 0 if the lineage has skipped that txn, because
+ * the record then describes another history.
+ */
 export function lastCommitted(history: Pick<History, "lineage" | "committed" | "lastZxid">): Zxid {
   const { lineage, committed, lastZxid } = history;
   const zxid = Math.min(committed, lastZxid) as Zxid;
@@ -158,7 +180,7 @@ export function lastCommitted(history: Pick<History, "lineage" | "committed" | "
 
 /**
  * Returns the history with `committed` lowered to the last committed change to a znode. Sessions and failed writes are
- * not data, so losing them is no reason to stay out or to halt.
+ * not data, so losing them is no reason to refuse a leader or to stop the ensemble.
  */
 export function changesOnly(history: History): History {
   const committed = Math.min(lastCommitted(history), history.committedChange ?? history.committed) as Zxid;

@@ -1,4 +1,6 @@
-// What a database reveals about its history, without a lineage.
+// What a database reveals about its history, without a lineage (`lineage.ts`). Servers use it to compare their data
+// where the epochs do not suffice, for example if Apache has written it. The *last change* is the last txn that has
+// changed a znode. docs/internals/repair.md#the-evidence explains what each fact proves.
 import { decodeTxn } from "../../../protocol/txn.ts";
 import { counterOf, ZXID_ZERO, type Zxid } from "../../../protocol/zxid.ts";
 import { hasInitialAcl } from "../../operations/set-initial-acl.ts";
@@ -12,14 +14,14 @@ import { type ChangeBounds, type Lineage, type RootSample, SAMPLED_MAX } from ".
 const samples = new WeakMap<Database, RootSample>();
 
 /**
- * The newest txn whose time recovered data reveals. If the data ends with a snapshot, that is the last change of a
- * znode, and finding it takes a walk of the tree.
+ * Returns the zxid and the time of the newest txn that the recovered data shows. If no log follows the snapshot, that
+ * is the last modification of a znode, and finding it takes a walk of the tree.
  */
 export function newestTxnOf({ committed, tree }: Database): Lineage["inherited"] {
   const last = [...committed].at(-1);
   if (last !== undefined)
     return { zxid: last.zxid, wallMs: decodeTxn(last.bytes, last.bytes.length).header.time };
-  // Every server sets the time of this znode locally.
+  // Every server sets the time of the configuration znode locally, so that time is not a txn's.
   const config = tree.lookup(CONFIG_PATH);
   let newest: Lineage["inherited"];
   visitZnodes(tree, (node) => {
@@ -34,8 +36,8 @@ export function newestTxnOf({ committed, tree }: Database): Lineage["inherited"]
  * Bounds the last change of a database that no txn has changed since its snapshot. The zxids in the stats are only the
  * lower bound, because a setACL or a restore leaves none.
  *
- * @param recorded the bounds in a commit record that covers the snapshot. An operator may have replaced the data beside
- * that record, so they apply only if the tree agrees.
+ * @param recorded the bounds in a commit record (`lineage-tracker.ts`) that covers the snapshot. An operator may have
+ * replaced the data beside that record, so they apply only if the tree agrees.
  */
 export function lastChangeInSnapshot(
   { tree, snapshotZxid }: Database,
@@ -51,7 +53,8 @@ export function lastChangeInSnapshot(
   let isChanged = false;
   visitZnodes(tree, (node) => {
     isChanged ||= (node !== claimedRoot && tree.aversion(node) > 0) || tree.cversion(node) !== 0;
-    // Every server sets this znode locally, to a version that is a txn only after a reconfig.
+    // Every server sets the mzxid of the configuration znode locally, to the version of its configuration. That is a
+    // txn only after a reconfig, and a reconfig is a change only in a tree that clients have used.
     if (node !== config || (counterOf(tree.mzxid(node)) !== 0 && isUsed(tree)))
       mzxid = Math.max(mzxid, tree.mzxid(node));
     // A pzxid above the snapshot's zxid comes from the end of a session, whose deletes do not count as changes.
@@ -81,6 +84,7 @@ export function rootSampleOf(database: Database): RootSample {
   let children = 0;
   for (let node = tree.firstChild(root); node !== NO_NODE; node = tree.nextSibling(node)) {
     const czxid = tree.czxid(node);
+    // The znodes that every server begins with say nothing about the origin of the data.
     if (czxid <= ZXID_ZERO) continue;
     if (++children > SAMPLED_MAX && czxid >= oldest.at(-1)!.czxid) continue;
     oldest = [...oldest, { czxid, ctime: tree.ctime(node) }]

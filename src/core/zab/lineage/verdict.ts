@@ -1,4 +1,10 @@
-// Decides how a member responds to another server's history (decision 44). docs/internals/repair.md has the reasons.
+// Decides how a member responds to another server's history (decision 44). A learner calls `judge` before it follows a
+// leader (`learner/history-check.ts`). In an election, the host calls `relationOf` and `isRejected` for the votes that
+// it receives (`server/ensemble/safety/vote-screen.ts`).
+//
+// A member either *joins* the leader, or keeps its files and *stays out*. A voter with proof that the leader lacks
+// acknowledged writes also *objects*, which makes the servers with that history *halt*. `lineage.ts` defines the terms
+// for a history, `compare-histories.ts` establishes the facts, and docs/internals/repair.md has the reasons.
 import { epochOf, makeZxid, ZXID_ZERO, type Zxid, zxidText } from "../../../protocol/zxid.ts";
 import type { DroppedTxns } from "../peer-io.ts";
 import {
@@ -37,6 +43,7 @@ import type { SafetyReason } from "./safety-status.ts";
 /** The member follows the leader. */
 export interface Join {
   readonly kind: "join";
+  /** Which of its txns the member gives up, and whether they may have been acknowledged. */
   readonly dropped: DroppedTxns;
   /** The member must ask for a snapshot, usually because its last zxid would mislead the leader about its txns. */
   readonly needsSnapshot: boolean;
@@ -73,8 +80,11 @@ export function judge(own: History, leader: History): HistoryVerdict {
   // If the origin of the data is in doubt, the missing txns may be another ensemble's, and prove no loss in this one.
   if (verdict.kind === "reject") return isSuspect ? otherEnsemble(own, leader) : verdict;
   if (own.lastZxid <= ZXID_ZERO) return verdict;
+  // The zxids of the two histories are comparable if they share an election. An Apache leader's epochs have no ids, so
+  // nothing more can be learned from them.
   if (areRelated(own.lineage, leader.lineage) || !hasIds(leader.lineage)) return verdict;
-  // Two empty followers of an Apache leader have no znode to differ in, and a snapshot would disconnect held clients.
+  // Two servers that have followed the same Apache leader, and have never changed a znode, cannot differ in their data.
+  // A snapshot would only disconnect the clients that this member has kept through the election.
   const shareEpoch = own.lineage.epochs.some((start) => hasEpoch(leader.lineage, start));
   if (shareEpoch && isEmpty(own) && isEmpty(leader)) return verdict;
   // No election is known to be common to both histories, so equal zxids may name different txns, and a DIFF could mix
@@ -86,6 +96,7 @@ export function judge(own: History, leader: History): HistoryVerdict {
   return isStandalone(own) && own.root && !shareZnode(own, leader) ? replaceAll("doubtful") : verdict;
 }
 
+/** The member joins, and replaces all its data by the leader's snapshot. */
 function replaceAll(evidence: DroppedTxns["evidence"]): Join {
   return { kind: "join", dropped: { after: ZXID_ZERO, evidence }, needsSnapshot: true };
 }
@@ -108,16 +119,20 @@ function judgeTxns(own: History, leader: History): HistoryVerdict {
   }
 
   // From here on, the leader lacks the txns after `shared`. The rest decides whether they may have been acknowledged.
+  // A standalone server has appended txns, under zxids that the ensemble may have used for others.
   const hasOwnZxids = own.standaloneAfter !== undefined;
   const successor = hasOwnZxids ? undefined : successorOf(last, own, leader);
-  // Held clients may have seen committed txns. A snapshot disconnects them, which a truncation does not.
+  // Clients that this member has kept through the election may have seen the committed txns that it drops. A snapshot
+  // disconnects them, which a truncation does not.
   const dropsCommitted = hasCommittedBeyond(own, leader) && hasIds(leader.lineage);
   const needsSnapshot = successor === undefined || dropsCommitted;
+  // The missing txns change no znode, so no data is lost with them, provided that the earlier txns are the same.
   if (!hasChangesAfter(own, shared)) {
     if (isRelated || isEmpty(own)) return join("uncommitted", needsSnapshot);
     if (hasOwnZxids || shareZnode(own, leader)) return join("unknown", needsSnapshot);
   }
   if (isStandalone(own)) return join("doubtful", needsSnapshot);
+  // Unless a later epoch of the leader has left these txns out, nothing links two unrelated histories.
   const isExplained = successor !== undefined && own.currentEpoch <= leader.currentEpoch;
   if (!isExplained && !isRelated && !hasOwnZxids) return otherEnsemble(own, leader);
   const committed = txnAtOrBelow(own.lineage, changesOnly(own).committed);
@@ -152,9 +167,9 @@ function successorOf(zxid: Zxid, own: History, { lineage }: History): EpochStart
 }
 
 /**
- * Rejects a history of another origin. That is usually a mixed-up directory, so the member only stays out. It is proof
- * of a loss only if this member shared its data with the same peers, and those have since started from nothing while it
- * was in their configuration and absent.
+ * Rejects a history of another origin. That is usually a mixed-up directory, so the member only stays out. The member
+ * has proof of a loss, and objects, only if this member shared its data with the same peers, and those have since
+ * started from nothing while it was in their configuration and absent.
  */
 export function otherEnsemble(own: History, other: History): HistoryRejection {
   const { epochs, founders, joined } = other.lineage;
@@ -191,13 +206,14 @@ export function aheadOfEnsemble(
  * - `foreign`: they belong to different ensembles.
  * - `conflicting`: their trees cannot have one origin. Neither elects the other, but each joins the other's quorum.
  * - `diverged`: each has committed changes that the other's history leaves out.
- * - `behind`: `own` has less to lose, but its vote could win.
+ * - `behind`: `own` lacks data that the other has, but its vote could win. It must therefore vote with a lower epoch.
  */
 export type Relation = "compatible" | "foreign" | "conflicting" | "diverged" | "behind";
 
 /** Compares this member's history with the one in another server's vote. */
 export function relationOf(own: History, other: History): Relation {
   if (areForeign(own, other)) return "foreign";
+  // Only the other server has ever changed a znode. This member's txns, such as those of sessions, must not outvote it.
   if (own.lastZxid > ZXID_ZERO && supersedes(other, own)) {
     const couldWin = (own.currentEpoch - other.currentEpoch || own.lastZxid - other.lastZxid) >= 0;
     return couldWin || suggestOtherOrigins(own, other) ? "behind" : "compatible";
@@ -207,6 +223,7 @@ export function relationOf(own: History, other: History): Relation {
   const ours = changesOnly(own);
   const theirs = changesOnly(other);
   const lacksChanges = provesLossIn(theirs, own);
+  // If each server has committed changes that the other lacks, neither may simply follow the other.
   const areApart = hasCommittedBeyond(ours, other) && hasCommittedBeyond(theirs, own);
   if (areApart && (lacksChanges || provesLossIn(ours, other))) return areMembers ? "diverged" : "foreign";
   if (contradictOrigin(own, other)) return "conflicting";
@@ -220,8 +237,10 @@ export function relationOf(own: History, other: History): Relation {
 }
 
 /**
- * Whether a member that has rejected a history must keep out of the elections of `other`, because that server has it.
- * The member may still lead a server that has changed no znode in that history.
+ * Whether `other` has the history that this member has rejected, so that the two must not vote together. The member may
+ * still lead such a server if that server has changed no znode in the rejected epochs.
+ *
+ * @param isServing whether `other` already leads or follows
  */
 export function isRejected(
   { epochs }: HistoryRejection,

@@ -5,9 +5,10 @@ import type { SnapshotWalk } from "../snapshot-walk.ts";
 const AT_ONCE_BYTES_MAX = 1 << 20;
 
 /**
- * A snapshot walk that serializes its first megabyte immediately. A tree of up to that size is therefore sent exactly
- * as of the SNAP packet's zxid, with no later txns mixed in. Apache 3.9 compares digests from the first txn after the
- * snapshot, and would otherwise report a mismatch.
+ * A snapshot walk serializes the tree in chunks while the tree keeps changing. This one, which `LearnerSync` uses for
+ * SNAP, serializes its first megabyte immediately. A tree of up to that size is therefore sent exactly as of the SNAP
+ * packet's zxid, with no later txns mixed in. Apache 3.9 compares digests from the first txn after the snapshot, and
+ * would otherwise report a mismatch.
  */
 export class BegunWalk implements SnapshotWalk {
   readonly #rest: SnapshotWalk;

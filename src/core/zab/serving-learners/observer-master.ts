@@ -38,14 +38,21 @@ export interface Upstream {
   confirmSessions(confirmed: () => void): void;
 }
 
-/** A follower that feeds observers, so that the leader need not (quorum-protocol 3.16). */
+/**
+ * Serves observers from a follower, so that the leader need not (quorum-protocol 3.16). The follower's `ClientRelay`
+ * creates it if `observerMasterPort` is set. Towards the observers it acts as a leader: it synchronises them and sends
+ * them each committed txn. It passes their clients' requests on to the real leader.
+ */
 export class ObserverMaster {
   readonly fence: SessionFence;
   readonly #context: PeerContext;
   readonly #upstream: Upstream;
   readonly #sync: LearnerSync;
   readonly #learners: ServedLearners;
-  /** The observers that are in the middle of a change of the epoch. */
+  /**
+   * The observers that are in the middle of an epoch change without an election (`leader/epoch-roll.ts`). They have
+   * been sent the new epoch, or have also accepted it.
+   */
   readonly #changing = new Map<ServedLearner, "requested" | "accepted">();
   #epoch: number;
   #nextPingMs: number;
@@ -131,8 +138,9 @@ export class ObserverMaster {
     learner.holdsClients = holdsClients;
     learner.phase = "informed";
     const lineage = learner.isOurs ? this.#context.lineage?.lineage : undefined;
-    // The observer may have txns of this epoch that this follower has not received yet. The offer therefore claims the
-    // whole epoch, or the observer would conclude that the ensemble lacks those txns.
+    // A Menagerie observer compares its history with the *offer* in LEADERINFO (`learner/history-check.ts`). It may
+    // have txns of this epoch that this follower has not received yet. The offer therefore claims the whole epoch, or
+    // the observer would conclude that the ensemble lacks those txns.
     const offer = lineage && { ...lineage, lastProposed: makeZxid(this.#epoch + 1, 0), tree: undefined };
     this.#context.peerOutbox.sendDurable(learner.link, encodeLeaderInfo(this.#epoch, offer));
   }
@@ -150,7 +158,8 @@ export class ObserverMaster {
 
   /**
    * Returns why an observer that is ahead of this follower must wait, or undefined if it is not ahead. Its extra txns
-   * were committed and its clients have seen them, so they must not be truncated (S19, S22).
+   * were committed and its clients have seen them, so they must not be truncated (invariants S19 and S22 in
+   * docs/internals/zab.md).
    */
   #aheadOfUs(zxid: Zxid): string | undefined {
     const { lastProcessedZxid } = this.#context.database;
@@ -218,6 +227,10 @@ export class ObserverMaster {
     );
   }
 
+  /**
+   * Handles an observer's REVALIDATE, which is either a probe (`session-probe.ts`) or a client's request to resume a
+   * session.
+   */
   #revalidate(learner: ServedLearner, zxid: Zxid, data: Uint8Array): void {
     if (isProbe(data)) {
       const token = tokenOfProbe(data);
@@ -232,6 +245,8 @@ export class ObserverMaster {
     }
     this.#context.peerStats.counters.revalidate_count++;
     const session = new JuteReader(data).readInt64();
+    // The leader cannot tell this follower from its observers, so it would still accept delayed writes of the session's
+    // old connection. This follower must stop those itself (`session-fence.ts`).
     this.fence.resumed(session, learner.sid);
     this.#context.server?.moves.reclaim(session);
     this.#upstream.revalidationRequested(learner);
@@ -256,8 +271,8 @@ export class ObserverMaster {
    */
   offerEpoch(epoch: number): void {
     for (const learner of [...this.#learners]) {
-      // Also disconnect an observer that is still in the previous epoch change: we could not tell which change its ACK
-      // is for.
+      // An Apache observer, or one that does not serve yet, cannot take part. Nor can one that is still in the previous
+      // epoch change, because this follower could not tell which change its ACK is for.
       const comesAlong =
         learner.isOurs && learner.phase === "serving" && learner.followedEpoch === this.#epoch;
       if (comesAlong) {
@@ -267,7 +282,10 @@ export class ObserverMaster {
     }
   }
 
-  /** This follower serves in the epoch that it has offered. */
+  /**
+   * Called when this follower serves in the epoch that it has offered. The observers that have accepted it get
+   * NEWLEADER.
+   */
   beginEpoch(epoch: number): void {
     this.#epoch = epoch;
     for (const [learner, stage] of this.#changing) if (stage === "accepted") this.#sendNewLeader(learner);
@@ -284,6 +302,7 @@ export class ObserverMaster {
     return this.#context.acceptedEpoch !== this.#epoch;
   }
 
+  /** Marks the sessions in an observer's PING as active here, so that this follower reports them to the leader. */
   #touched(data: Uint8Array | null): void {
     const { server } = this.#context;
     if (data === null || server === null) return;

@@ -14,10 +14,11 @@ const UNOWNED_TYPES: readonly number[] = [OpCode.sync, OpCode.createSession, OpC
 /**
  * Keeps a session's writes in order when its client reconnects among an observer master and its observers.
  *
- * A leader rejects the writes that arrive from a session's previous server. But an observer master and its observers
- * share one link, so the leader sees one owner for all of them. It would apply a delayed write of the old connection
- * after the client's later writes. The observer master therefore numbers the handshakes of a session, and *fences* a
- * server whose handshake is older than the one in use: it replaces that server's writes by a request that fails.
+ * A leader accepts a session's writes only from its *owner*, the server through which the client last connected. But an
+ * observer master and its observers share one link, so the leader sees one owner for all of them. It would apply a
+ * delayed write of the old connection after the client's later writes. The observer master therefore numbers the
+ * *handshakes* of a session, which are the requests to resume it, and *fences* a server whose handshake is older than
+ * the one in use: it replaces that server's writes by a request that fails.
  *
  * An observer's handshake alone fences nobody, because it may itself be a delayed one that the client has abandoned. It
  * is in use once a request has followed it. A handshake at the observer master itself is in use at once, for as long as
@@ -51,9 +52,11 @@ export class SessionFence {
     const resumed = session && this.#resumed.get(session);
     if (resumed === undefined) return frame;
     const handshake = resumed.bySid.get(sid) ?? 0;
+    // The number of this server's own handshake, if the connection that made it is still open.
     const connected = server!.connections.has(session!.connection) ? (resumed.bySid.get(ownSid) ?? 0) : 0;
     if (handshake < Math.max(resumed.used, connected)) return failingFrame(frame);
-    // A server sends the record of a move by itself, even if the client has gone, so that request shows no use.
+    // A server sends the txn that records a session's move (`pipeline/sources/move-record.ts`) by itself, even if the
+    // client has gone. That request therefore does not show that the handshake is in use.
     if (!isMoveCxid(new JuteReader(frame).readInt())) resumed.used = handshake;
     return frame;
   }

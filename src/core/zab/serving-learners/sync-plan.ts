@@ -51,7 +51,7 @@ export type SyncPlan =
   | { readonly mode: "wait" };
 
 /**
- * Chooses DIFF, TRUNC or SNAP (quorum-protocol 3.4).
+ * Chooses DIFF, TRUNC or SNAP (quorum-protocol 3.4). `LearnerSync` collects the facts and carries the plan out.
  *
  * The rules are stricter than Apache's. An Apache learner does not truncate correctly to a zxid that it received as a
  * snapshot: it keeps the txns after it (fault scenario F64). So TRUNC discards txns permanently only on a learner that
@@ -70,6 +70,7 @@ export function planSync(facts: SyncFacts): SyncPlan {
   if (peer === last) return diff(last, peer);
   if (peer > last) return canCut(facts, last) ? trunc(last) : snapshot;
   const min = committed[0];
+  // The log in memory is tried first. A learner whose last txn lies before it needs the log on disk, or a snapshot.
   if (min !== undefined && peer === before) return diff(last, peer);
   if (min !== undefined && peer >= min) {
     const at = lastAtOrBelow(committed, peer);
@@ -83,6 +84,9 @@ export function planSync(facts: SyncFacts): SyncPlan {
   return planFromDisk(facts, inspection) ?? snapshot;
 }
 
+/**
+ * Plans a snapshot. For an Apache learner that is ahead, its zxid and its timing follow the rules of {@link planSync}.
+ */
 function snapshotFor(facts: SyncFacts): SyncPlan {
   const { peer, last, cutsExactly, isHistorySafe } = facts;
   if (cutsExactly || peer <= last) return { mode: "SNAP", zxid: last };

@@ -16,13 +16,15 @@ interface Standing {
 }
 
 /**
- * Decides when a leader that `preferredLeaders` does not list hands over, and to whom. A listed follower must first
- * have been in sync for a time that grows with each attempt (`IN_SYNC_MS`). The counts of transfers are kept across
- * roles, so that a listed member that keeps failing does not cause one change of leader after another.
+ * Decides when a leader that `preferredLeaders` does not list hands over, and to whom. Such a *transfer* changes the
+ * leader without an election, and `LeaderTransfer` carries it out. A listed follower must first have been in sync for a
+ * time that grows with each attempt (`IN_SYNC_MS`). The counts of transfers are kept across roles, so that a listed
+ * member that keeps failing does not cause one change of leader after another.
  */
 export class LeaderPreference {
   readonly #context: PeerContext;
   readonly #standings = new WeakMap<ServedLearner, Standing>();
+  /** By server id: how often this member has handed over to that server, and when it last did. */
   readonly #transfers = new Map<number, { readonly count: number; readonly lastMs: number }>();
   #checkedMembership: Membership | undefined;
   #reportedObstacle: string | undefined;
@@ -70,7 +72,10 @@ export class LeaderPreference {
     this.#transfers.set(sid, { count: this.#transfersTo(sid) + 1, lastMs: this.#context.nowMs });
   }
 
-  /** Notes that a named successor has not taken over. That has cost an outage, so it gets the longest wait. */
+  /**
+   * Notes that a named successor has not taken over. That has cost an outage, so that server must be in sync for the
+   * longest time before it is tried again.
+   */
   failed(sid: number): void {
     this.#transfers.set(sid, { count: IN_SYNC_MS.length, lastMs: this.#context.nowMs });
   }
@@ -82,6 +87,7 @@ export class LeaderPreference {
       : 0;
   }
 
+  /** Whether this follower has been in sync for long enough. A silence of more than a tick starts its wait again. */
   #isDue(learner: ServedLearner): boolean {
     const { nowMs, tickMs } = this.#context;
     const standing = this.#standings.get(learner) ?? { sinceMs: nowMs, attempts: 0 };
@@ -91,7 +97,10 @@ export class LeaderPreference {
     return !learner.isObserver && nowMs - standing.sinceMs >= IN_SYNC_MS[level]!;
   }
 
-  /** A transfer that nobody has asked for must not disconnect clients. */
+  /**
+   * Whether a transfer would disconnect clients, which one that nobody has asked for must not do. Each reason is logged
+   * once.
+   */
   #hasObstacle(learners: readonly ServedLearner[]): boolean {
     const apache = learners.find(({ isOurs }) => !isOurs);
     const obstacle =

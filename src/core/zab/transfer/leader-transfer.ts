@@ -36,8 +36,10 @@ const ABSTAIN_MAX_MS = 2000;
 const NEVER = Number.POSITIVE_INFINITY;
 
 /**
- * Follows a requested change of leader across this member's roles, and reports its result as the event `transferEnded`.
- * `leader/outgoing-transfer.ts` does the leader's part.
+ * A *transfer* hands the leadership to a successor without an election
+ * (docs/internals/leader-changes.md#leadership-transfer). This class, which `Roles` owns, follows a transfer across
+ * this member's roles, and reports its result as the event `transferEnded`. `leader/outgoing-transfer.ts` does the
+ * leader's part.
  *
  * It also keeps this member's *abstention*: a time in which the member is no candidate, so that another one wins the
  * election. A member abstains after it has stepped down or failed as a leader, while its disk hangs, and while it
@@ -103,6 +105,9 @@ export class LeaderTransfer {
       this.#context.notice("warn", "this server has an overdue flush, so it is no candidate");
   }
 
+  /**
+   * Called when the timed flush has ended. If this member was abstaining because of it, it becomes a candidate again.
+   */
   flushProbed(): void {
     if (!this.#awaitsFlush) return;
     this.#awaitsFlush = false;
@@ -116,7 +121,10 @@ export class LeaderTransfer {
     this.#roles.revote();
   }
 
-  /** Starts a transfer for this server's operator. During another one it is ignored, and that one's result counts. */
+  /**
+   * Starts a transfer for this server's operator. A request during another transfer is ignored, and gets the result of
+   * that one.
+   */
   request(role: Role | null, requested: number | undefined): void {
     if (this.#current !== undefined) return;
     if (role?.isServing && requested === role.leaderSid) {
@@ -161,6 +169,7 @@ export class LeaderTransfer {
     this.#current = { from, successor: undefined, electionReason: "the leader was lost", deadlineMs };
   }
 
+  /** Starts the leader's part. `relay` passes a reply on to the learner that has requested the transfer, if one has. */
   #lead(
     leader: Leader,
     requested: number | undefined,
@@ -187,7 +196,10 @@ export class LeaderTransfer {
     });
   }
 
-  /** Called when this member starts to look for a leader. One that is stopping does not wait for the outcome. */
+  /**
+   * Called when this member starts to look for a leader, which means that no named successor has taken over. A member
+   * that is stopping reports a failure at once, and does not wait for the election.
+   */
   searchBegan(): void {
     const transfer = this.#current;
     if (transfer === undefined) return;
