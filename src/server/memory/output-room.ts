@@ -159,12 +159,11 @@ export class OutputRoom implements OutputBudget {
   #resumeWithin(roomBytes: number): void {
     const waiters = [...this.#waiters].sort(([, a], [, b]) => a.sinceMs - b.sinceMs);
     const oldest = waiters[0]?.[0];
-    const starved = waiters.splice(0, this.#timesOvertaken++ >= OVERTAKEN_MAX ? 1 : 0);
+    const starved = this.#timesOvertaken >= OVERTAKEN_MAX ? waiters.splice(0, 1) : [];
+    const bySize = waiters.sort(([, a], [, b]) => a.bytes - b.bytes);
+    this.#timesOvertaken++;
     let leftBytes = roomBytes;
-    for (const [connection, { bytes }] of [
-      ...starved,
-      ...waiters.sort(([, a], [, b]) => a.bytes - b.bytes),
-    ]) {
+    for (const [connection, { bytes }] of [...starved, ...bySize]) {
       if (connection === oldest) this.#timesOvertaken = 0;
       this.resume(connection);
       leftBytes -= bytes;
