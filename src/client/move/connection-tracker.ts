@@ -104,7 +104,7 @@ export class ConnectionTracker implements WatchChanges {
     return Math.min(this.#sent.peek()?.sentMs ?? never, this.#pings.peek()?.sentMs ?? never);
   }
 
-  /** Rules out any further move of this connection, and frees what was recorded for one. */
+  /** Rules out any further move of this connection, and frees the requests and watches that were recorded for one. */
   pin(): void {
     this.isPinned = true;
     this.bytes = 0;
@@ -243,7 +243,7 @@ export class ConnectionTracker implements WatchChanges {
     return this.#fruitlessMoves <= FRUITLESS_MOVES_MAX;
   }
 
-  /** Describes the connection to the next server, credentials first, in frames of at most `frameBytesMax`. */
+  /** Describes the connection to the next server, credentials first. Watches go in frames of at most `frameBytesMax`. */
   encodeResume(frameBytesMax: number): Uint8Array {
     const out = new JuteWriter();
     for (const frame of this.credentials) out.writeBuffer(frame);

@@ -6,8 +6,8 @@ import { parentOf } from "../../protocol/path.ts";
 import type { Deadline } from "../shared/deadline.ts";
 import { isConnectionLost, retry } from "../shared/retry.ts";
 
-// These are fractions of the session's timeout, counted from the sending of the last write that a quorum has committed.
-// docs/internals/session-leases.md has the argument.
+// These are fractions of the session's timeout. `DISCONNECTED` and `CONNECTED` count from the sending of the last write
+// that a quorum has committed. docs/internals/session-leases.md#holds-that-outlast-their-connection derives the values.
 /**
  * When the next *renewal* is sent, a write that changes nothing. It does not wait for the reply to the previous one,
  * which may take two flushes of a slow disk.
@@ -17,7 +17,7 @@ const RENEWAL = 1 / 10;
 const DISCONNECTED = 1 / 4;
 /** When a hold ends although its client is connected, because a member that is cut off goes on replying. */
 const CONNECTED = 4 / 5;
-/** How long after its start a hold may wait for its first write. The client waits equally long for any reply. */
+/** How long a new `Grace` may wait for its first write. The client waits equally long for any reply. */
 const FIRST_WRITE = 2 / 3;
 /** The part of the timeout that is left for the holder to stop in, once either limit has ended its hold. */
 export const STOP_TIME: number = 1 / 6;

@@ -203,7 +203,11 @@ describe.each(Object.entries(TOOLS))("the %s", (name, tool) => {
     ["half a character", [{ path: "/z", data: "\ud800" }], /surrogate/],
     ["a repeated path", [{ path: "/a1" }], /occurs twice/],
     ["a missing parent", [{ path: "/z/z" }], /neither in the file nor on the server/],
-    ["too much data", [{ path: "/z", data: "x".repeat(1 << 20) }], /place\/z (could not be checked|is too large for)/],
+    [
+      "too much data",
+      [{ path: "/z", data: "x".repeat(1 << 20) }],
+      /place\/z (could not be checked|is too large for)/,
+    ],
     ["a locked parent", [{ path: "/z", acl: [BOB] }, { path: "/z/z" }], /does not let you create/],
     [
       "a locked parent of an earlier batch",

@@ -66,7 +66,7 @@ export class LearnerRequests {
     }
   }
 
-  /** Handles the held requests in their order, when the transfer of the leadership has been given up. */
+  /** Handles the held requests in their order, after an abandoned transfer of the leadership or a committed reconfig. */
   resume(): void {
     while (this.#held.length > 0 && !this.#holdsWrites()) {
       const { learner, handle } = this.#held.shift()!;

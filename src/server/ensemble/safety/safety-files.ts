@@ -23,8 +23,8 @@ const LINEAGE = "safety.lineage";
  * (docs/internals/repair.md#the-evidence). `safety.lineage` has the member's *lineage*: its recent epochs, and the txn
  * after which each began. `safety.committed` has the last txn that it knows to be committed.
  *
- * They hold no client data. A file that is missing, damaged or out of date is ignored, which leaves the member as
- * protected as an Apache server is.
+ * They hold no client data. A file that is missing or damaged is ignored, and so is a lineage that is out of date. That
+ * leaves the member as protected as an Apache server is.
  */
 export class SafetyFiles {
   readonly #disk: Disk;
