@@ -152,8 +152,13 @@ export class Year {
     await restarted.kill();
     installation.launch(restarted);
     await installation.untilServing();
-    await setup.asAdmin("leader", "transfer", "2");
+    const leader = installation.members[1]!;
+    const { length } = leader.log();
+    await setup.asAdmin("leader", "transfer", String(leader.sid));
     await installation.untilServing();
+    // A new leader begins with a backup, whose buffers would count as the month's memory.
+    const hasBackedUp = (): boolean => leader.log().includes("backup is stored and checked", length);
+    await until("the new leader has taken a backup", hasBackedUp, DEADLINE_MS);
     return rollovers;
   }
 }
