@@ -28,6 +28,22 @@ import { extract } from "./support/released-tests.ts";
 const HOST = "127.0.0.1";
 const APPLY = ["apply", "--yes", "--settle", "0"];
 
+/** The lines of a plan that name an action or a change. */
+const changesIn = (plan: string): string[] =>
+  plan.split("\n").filter((line) => /^(127| {2}\S+: [-+nr])/.test(line));
+
+/** Up to 0.9.0, the unit did not wait for the clock. That is the only difference, and it needs no restart. */
+const UNIT_UPDATE = [
+  `${HOST} (server 1): update without a restart`,
+  "  zookeeper.service: - After=network-online.target",
+  "  zookeeper.service: + After=network-online.target time-sync.target",
+];
+const UNIT_ROLLBACK = [
+  `${HOST} (server 1): update and restart`,
+  "  zookeeper.service: - After=network-online.target time-sync.target",
+  "  zookeeper.service: + After=network-online.target",
+];
+
 /** The release's own command and host script write the files. The server runs in this process, and is never restarted. */
 async function ensembleOf(commit: string) {
   const root = temporaryDirectory("release");
@@ -62,7 +78,7 @@ it("the directory and the host's records of 4142a6e0's apply are adopted, even i
 }, async () => {
   const { root, path, read, program, released, apply } = await ensembleOf("4142a6e0");
   await released(...APPLY, "--replace-cas");
-  expect(await apply(0, "--dry-run")).toContain("up to date");
+  expect(changesIn(await apply(0, "--dry-run"))).toEqual(UNIT_UPDATE);
   const ownNames = (): string[] => readdirSync(path()).filter((name) => name !== HOST && name !== "backups");
   for (const name of ownNames()) cpSync(path(name), join(root, "older", name), { recursive: true });
 
@@ -86,7 +102,7 @@ it("the directory and the host's records of 4142a6e0's apply are adopted, even i
   expect(read(`${HOST}/zoo.cfg`)).toMatch(/passwordFile.*snapCount=7000/s);
   expect(read(`${HOST}/tls/truststore.pem`)).not.toContain(oldCa);
   // The earlier release can still use the directory.
-  expect((await released(...APPLY, "--dry-run")).stdout).toContain("up to date");
+  expect(changesIn((await released(...APPLY, "--dry-run")).stdout)).toEqual(UNIT_ROLLBACK);
 });
 
 it("ae4e6f32 and today's apply each catch up from the change record that the other has left on the host", {
@@ -114,7 +130,7 @@ it("ae4e6f32 and today's apply each catch up from the change record that the oth
   expect((await released(...APPLY, "--edits", "keep")).stdout).toContain("files/new was added");
   for (const name of ["old", "new"])
     for (const folder of ["files", HOST]) expect(read(`${folder}/${name}`)).toBe(`files/${name}`);
-  expect(await apply(0, "--dry-run")).toContain("up to date");
+  expect(changesIn(await apply(0, "--dry-run"))).toEqual(UNIT_UPDATE);
 });
 
 it("91945877 and today's apply each extend the other's revocation to an older copy's renewals", {
@@ -128,7 +144,7 @@ it("91945877 and today's apply each extend the other's revocation to an older co
   const serialNumberOf = (name: string): string =>
     new X509Certificate(read(`certs/${name}/keystore.pem`)).serialNumber;
   await released(...APPLY);
-  expect(await apply(0, "--dry-run")).toContain("up to date");
+  expect(changesIn(await apply(0, "--dry-run"))).toEqual(UNIT_UPDATE);
 
   const revoked: string[] = [];
   for (const [name, revoker, other] of [
