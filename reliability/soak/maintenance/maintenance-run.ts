@@ -89,7 +89,10 @@ async function runEvent(
     withoutHistory: new Set(withoutHistory.map(({ sid }) => sid)),
     lostDisks: new Set(lostDisks.map(({ sid }) => sid)),
   };
-  return (await Promise.all(checks.map((check) => check.after(event)))).flat();
+  // Together, the checks would exceed a server's limit of concurrent history queries.
+  const findings: string[] = [];
+  for (const check of checks) findings.push(...(await check.after(event)));
+  return findings;
 }
 
 function checkSessions(clients: readonly Client[]): FeatureCheck {
