@@ -47,7 +47,9 @@ export class HistoryMaintenance {
     const { audit, machine } = this.#context;
     const save = (): Promise<void> => {
       const from = nextZxid(this.#savedThrough);
-      this.#savedThrough = machine().database.lastProcessedZxid;
+      // A member without a leader shows an empty tree. Its zxid 0 would put the next writers into the journal's first
+      // file, where a search by their zxids does not look.
+      this.#savedThrough = machine().database.lastProcessedZxid || this.#savedThrough;
       return this.journal.append(audit.takeWriters(), from);
     };
     this.#saving = this.#saving.then(save, save);

@@ -37,6 +37,17 @@ test("writers are saved under the first txn after the previous save, even if tha
   expect(append.mock.calls.map(([, from]) => from)).toEqual([6, 11, 21]);
 });
 
+test("a save while the member has no leader does not move later writers to the first file", async () => {
+  const context = serverParts({ storage: { recovered: { lastZxid: 5 } } });
+  const database = override(context.machine().database, { lastProcessedZxid: 0 });
+  const maintenance = new HistoryMaintenance(context, new HistoryService(context).reader);
+  const append = vi.spyOn(maintenance.journal, "append").mockResolvedValue();
+  await maintenance.saveWriters();
+  override(database, { lastProcessedZxid: 10 });
+  await maintenance.saveWriters();
+  expect(append.mock.calls.map(([, from]) => from)).toEqual([6, 6]);
+});
+
 test.each([
   ["a purge", ["log.8", "snapshot.9"], ["sessions.5", "sessions.c"]],
   ["the leader's snapshot", ["snapshot.9", "log.a"], ["sessions.1", "sessions.5", "sessions.c"]],
