@@ -206,7 +206,7 @@ describe.each(Object.entries(TOOLS))("the %s", (name, tool) => {
     [
       "too much data",
       [{ path: "/z", data: "x".repeat(1 << 20) }],
-      /place\/z (could not be checked|is too large for)/,
+      name === "shell" ? /place\/z is too large for .* CLIENT_JVMFLAGS/ : /place\/z could not be checked/,
     ],
     ["a locked parent", [{ path: "/z", acl: [BOB] }, { path: "/z/z" }], /does not let you create/],
     [
