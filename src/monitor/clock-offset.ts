@@ -5,7 +5,7 @@ import type { Member } from "./member.ts";
 import type { ClockOffset, MemberFacts } from "./types.ts";
 
 /** Clocks that differ by no more than this count as synchronised. */
-export const CLOCK_TOLERANCE_MS = 5000;
+export const CLOCK_OFFSET_MS_MAX = 5000;
 
 /**
  * The offset of a server that reported `serverMs` in response to a query. The server read its clock at some instant
@@ -31,8 +31,8 @@ export async function readClockOffset(member: Member): Promise<ClockOffset | und
 
 /** Such as "3 h ahead of". Undefined unless the first clock certainly differs from the second beyond the tolerance. */
 export function clockDifferenceText(first: ClockOffset, second: ClockOffset): string | undefined {
-  const isAhead = first.minMs - second.maxMs > CLOCK_TOLERANCE_MS;
-  if (!isAhead && second.minMs - first.maxMs <= CLOCK_TOLERANCE_MS) return undefined;
+  const isAhead = first.minMs - second.maxMs > CLOCK_OFFSET_MS_MAX;
+  if (!isAhead && second.minMs - first.maxMs <= CLOCK_OFFSET_MS_MAX) return undefined;
   // The upper bound is shown, because ages are rounded down and a whole hour should not appear as 59 minutes.
   return isAhead
     ? `${ageText(first.maxMs - second.minMs)} ahead of`

@@ -6,7 +6,7 @@ import {
   UNVERIFIED_VOTER,
   unverifiedVoterTexts,
 } from "../../admin/safety-report.ts";
-import { CLOCK_TOLERANCE_MS, clockDifferences } from "../clock-offset.ts";
+import { CLOCK_OFFSET_MS_MAX, clockDifferences } from "../clock-offset.ts";
 import {
   conflictingLeaders,
   hasDoubtfulTxns,
@@ -358,7 +358,7 @@ export const ENSEMBLE_CHECKS: readonly Check<Servers>[] = [
   {
     id: "clocks-differ",
     level: "warning",
-    when: `The clocks of two Menagerie servers differ by over ${CLOCK_TOLERANCE_MS / 1000} s, apart from the network's delay.`,
+    when: `The clocks of two Menagerie servers differ by over ${CLOCK_OFFSET_MS_MAX / 1000} s, apart from the network's delay.`,
     meaning:
       "TTL znodes, expiring rules, certificates, and the times and retention of history and backups depend on which " +
       "server leads or is asked. A clock that is ahead deletes data early.",
@@ -368,7 +368,7 @@ export const ENSEMBLE_CHECKS: readonly Check<Servers>[] = [
       // A server reads its clock between the start of a scrape, which is the sample's timestamp, and the scrape's end.
       {
         name: "ClocksDiffer",
-        expr: `max by (job) (${CLOCK_AHEAD} - on (job, instance) scrape_duration_seconds) - min by (job) (${CLOCK_AHEAD}) > ${CLOCK_TOLERANCE_MS / 1000}`,
+        expr: `max by (job) (${CLOCK_AHEAD} - on (job, instance) scrape_duration_seconds) - min by (job) (${CLOCK_AHEAD}) > ${CLOCK_OFFSET_MS_MAX / 1000}`,
         for: "5m",
         summary: "The clocks of the servers of {{ $labels.job }} differ by {{ $value | humanizeDuration }}",
       },
