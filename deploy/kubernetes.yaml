@@ -92,7 +92,7 @@ spec:
       containers:
         - name: zookeeper
           # Replace this with the image that you built from deploy/Dockerfile.
-          image: registry.example.com/menagerie:0.9.0
+          image: registry.example.com/menagerie:0.10.0
           env:
             - name: ZOO_MY_ID
               valueFrom:
