@@ -256,8 +256,6 @@ const PROPERTIES: Record<string, (run: ActionRun) => Promise<void>> = {
   },
 
   async undo(run) {
-    const { writes, batchSize } = run.scenario;
-    const firstAttempt = [...run.model.keys()].reverse().slice(0, (writes[0]?.before ?? 0) * batchSize);
     const before = await deleteInAttempts(run);
     run.model.clear();
     run.touched.clear();
@@ -278,22 +276,23 @@ const PROPERTIES: Record<string, (run: ActionRun) => Promise<void>> = {
     };
     await expectNoTxn(() => undo(run.client(false), { dryRun: true }));
     const result = await settled(undo(run.client(), { yes: true }, run.controller.signal));
+    // If a first attempt looks like finished jobs, the undo refuses, and its last command reverts both attempts.
+    const isUnclear = String(result).includes("unclear which deletion");
     if (result instanceof Error) {
       const restored = [...(await run.read()).keys()].filter((path) => before.has(path)).length;
-      expectExact(run, result, restored, run.touched.size + Number(run.scenario.variant));
+      if (isUnclear)
+        expect([restored, result.message]).toEqual([0, expect.stringContaining("A finished job")]);
+      else expectExact(run, result, restored, run.touched.size + Number(run.scenario.variant));
       if (run.scenario.rule?.effect === "write=nobody") return expect(restored).toBe(0);
-      const [, from, to] = /--from (\w+) --to (\w+)/.exec(result.message) ?? [];
+      const [, from, to] = /.*--from (\w+) --to (\w+)/s.exec(result.message) ?? [];
       await undo(run.client(false), { yes: true, partial: true, from, to }).catch((error) =>
         expect([error.code, run.touched.size > 0]).toEqual(["CONFLICT", true]),
       );
     }
-    // The manual states this limit: sequential znodes that another session has deleted one by one pass for finished jobs.
-    if (lines.some((line) => /It leaves out \d+ finished job/.test(line)))
-      for (const path of firstAttempt) before.delete(path);
     const tree = await run.read();
     expectTree(tree, before, run.touched);
     expect([...before].filter(([path, { mode }]) => mode === "persistent" && !tree.has(path))).toEqual([]);
-    expect(lines.join()).toContain("before its deletion began");
+    if (!isUnclear) expect(lines.join()).toContain("before its deletion began");
   },
 };
 

@@ -225,7 +225,30 @@ describe("undo PATH beside a worker", () => {
     return { root, queue, finishJobs, state };
   }
 
-  test("restores the subtree and no job if another worker had just started a job again", async () => {
+  async function expectChoice({ root, state }: Awaited<ReturnType<typeof shop>>) {
+    const zxids = await zxidsOf(root);
+    const { code, err } = await menagerie("undo", root, "--yes", "--partial");
+    const commands = [...err.matchAll(/`menagerie (undo .*)`/g)].map((match) => match[1]!.split(" "));
+    expect([code, commands.length > 1, await zxidsOf(root)]).toEqual([1, true, zxids]);
+    expect([(await menagerie(...commands[0]!, "--yes")).code, await state()]).toEqual([0, [true, 0]]);
+  }
+
+  test.each([1, 2])("prints a command for each deletion if %i jobs were finished since", async (count) => {
+    const app = await shop();
+    await app.finishJobs(5);
+    await anyone.deleteAll(app.root);
+    await app.finishJobs(count);
+    await expectChoice(app);
+  });
+
+  test("does so too if a job was finished just before", async () => {
+    const app = await shop();
+    await app.finishJobs(1);
+    await anyone.deleteAll(app.root);
+    await expectChoice(app);
+  });
+
+  test("and if another worker had just started a job again", async () => {
     const app = await shop();
     const { path } = await zk.create(`${app.root}/job-`, { mode: "persistent-sequential" });
     await zk.set(path, "the first attempt");
@@ -236,11 +259,11 @@ describe("undo PATH beside a worker", () => {
     await recordStart(other, { path, stat });
     await zk.delete(finished.path);
     await anyone.deleteAll(app.root);
-    expect((await menagerie("undo", app.root, "--yes", "--no-guess")).code).toBe(0);
+    await expectChoice(app);
     expect([await size(path), await size(finished.path)]).toEqual([1, 0]);
   });
 
-  test.each([0, 1, 12])("restores the subtree and no job if %i jobs were finished since", async (count) => {
+  test.each([0, 3, 12])("restores the subtree and no job if %i jobs were finished since", async (count) => {
     const { root, finishJobs, state } = await shop();
     await finishJobs(5);
     await anyone.deleteAll(root);

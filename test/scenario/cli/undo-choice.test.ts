@@ -159,6 +159,19 @@ test("a certain undo ends with the finished jobs that it has left out", async ()
   expect((await run("undo /app --no-guess --yes")).out).toMatch(/2 changes\. Left out: 1 finished job\.\n$/);
 });
 
+test("--yes alone refuses to leave out a first attempt that has deleted only jobs", async () => {
+  await zk.createAll("/app/db", { data: "settings" });
+  for (let count = 0; count < 3; count++) await zk.create("/app/job-", { mode: "persistent-sequential" });
+  const names = await namesIn("/app");
+  for (const name of names.split(" ").slice(1, 3)) await zk.delete(`/app/${name}`);
+  await run("delete -R /app");
+  expect((await run("undo /app", ["n"])).err).toContain("It leaves out 2 finished jobs");
+  const { code, err } = await run("undo /app --yes");
+  expect([code, await namesIn("/")]).toEqual([1, "zookeeper"]);
+  await run(`${/all changes of that period, run `(.*)`/.exec(err)![1]} --yes`);
+  expect(await namesIn("/app")).toBe(names);
+});
+
 test("a script is told PASTUNKNOWN if only a consumer has deleted znodes", async () => {
   for (const name of ["a", "b", "c"]) {
     await zk.createAll(`/q/${name}`);

@@ -51,12 +51,15 @@ export async function chooseDeletion(
 ): Promise<CommandChoice & { readonly from: string; readonly to: string }> {
   const { sendQuery, prompt, isJson, console } = context;
   const search = await findDeletions(sendQuery, root);
-  if (search.certain !== undefined) return search.certain;
+  const { certain } = search;
+  const isScript = prompt === undefined || yes || isJson;
+  // The finished jobs may be a first attempt, and scripts without --no-guess rely on the heuristics to refuse that.
+  if (certain !== undefined && (noGuess || !isScript || !certain.finishedJobs)) return certain;
   if (noGuess) throw ambiguity(search);
   const suggestion = await suggestionFor(sendQuery, search);
-  if (prompt === undefined || yes || isJson) {
+  if (isScript) {
     if (suggestion === undefined) throw ambiguity(search, await refusalCode(sendQuery, search));
-    return guessed(search, suggestion);
+    return certain ?? guessed(search, suggestion);
   }
   const options = optionsOf(search, suggestion);
   console.err(`It is unclear which deletion in ${printableData(root)} you mean.`);
