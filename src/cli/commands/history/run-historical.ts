@@ -100,7 +100,9 @@ async function runUndo({ args, options }: HistoricalArgs, context: HistoricalCon
     return undo({ queryType: "undo", path, from, to }, options, context, choice);
   }
   if (!isRange && !hasZxid && !options.txn && options.to === undefined) {
-    const { from, to, ...choice } = await chooseDeletion(path, options, context);
+    // A run that only prints the plan needs no --yes, so a script that has inherited a terminal would wait for an answer.
+    const prompt = options.dryRun || context.client === undefined ? undefined : context.prompt;
+    const { from, to, ...choice } = await chooseDeletion(path, options, { ...context, prompt });
     return undo({ queryType: "undo", path, from, to }, options, context, choice);
   }
   const zxid = isRange ? undefined : hasZxid ? args[0] : (await lastDeletion(context.sendQuery, path)).zxid;
