@@ -3,7 +3,7 @@ import { connectLazily } from "../../../client/connect.ts";
 import { sendHistoryQuery } from "../../../client/feed/send-history-query.ts";
 import type { ConnectOptions } from "../../../client/options.ts";
 import { EnsembleMembers } from "../../../monitor/ensemble-members.ts";
-import type { ChangeLine } from "../../../protocol/history.ts";
+import { type ChangeLine, HistoryError } from "../../../protocol/history.ts";
 import { type Zxid, zxidText } from "../../../protocol/zxid.ts";
 import { addressesOf } from "../../frame/members.ts";
 import type { OnEachMember, QueryHistory } from "./historical-context.ts";
@@ -109,9 +109,11 @@ async function originOf(
         const { users = [], addresses, clientName } = line;
         origin = { users, addresses, ...(clientName && { clientName }) };
       }
-    } catch {
-      // The change itself is known, and the command says that its origin is not.
-      working.delete(client);
+    } catch (error) {
+      // The change itself is known, and the command says that its origin is not. A member whose history begins after
+      // this change has not failed, and may be the only one that knows the origin of a later change.
+      const isUnknown = error instanceof HistoryError && error.code === "PASTUNKNOWN";
+      if (!isUnknown || client.lastZxid < Number(zxid)) working.delete(client);
     }
     return origin;
   });

@@ -7,6 +7,7 @@ import { zxidText } from "../../../../../src/protocol/zxid.ts";
 import { fakeWords, systemError } from "../../../../support/cli/fake-system.ts";
 import { startStandalone } from "../../../../support/cli/flag-servers.ts";
 import { collect, NEVER_ABORTED } from "../../../../support/clients/action-world.ts";
+import { InProcessEnsemble } from "../../../../support/servers/in-process-ensemble.ts";
 
 const changeAt = (zxid: string): ChangeLine => ({
   type: "change",
@@ -28,6 +29,38 @@ test("history lists a change of unknown origin when the servers come from DNS SR
   const lines = [];
   for await (const line of query({ queryType: "changes", path: "/a" })) lines.push(line);
   expect(lines).toEqual([change]);
+});
+
+test("a member whose history begins after one change is still asked about the next", async () => {
+  const ensemble = await InProcessEnsemble.create(3, { "history.recordClients": "true" });
+  onTestFinished(() => ensemble.end());
+  await ensemble.start();
+  const leader = await ensemble.untilServing();
+  const renewed = ensemble.ids.find((id) => id !== leader)!;
+  const addressOf = (id: number) => `127.0.0.1:${ensemble.member(id).clientPort}`;
+  const changes: ChangeLine[] = [];
+  const createThrough = async (id: number, path: string) => {
+    await using zk = await connect(addressOf(id));
+    await zk.create(path);
+    changes.push({ ...changeAt(zxidText(zk.lastZxid)), path, session: `0x${id}` });
+  };
+  await createThrough(leader, "/before");
+  await ensemble.stop(renewed);
+  ensemble.wipe(renewed);
+  // A leader sends a new member the log as long as all of it is in memory.
+  await using writer = await connect(addressOf(leader));
+  await Promise.all(Array.from({ length: 600 }, () => writer.set("/before", null)));
+  await ensemble.start(renewed);
+  await ensemble.untilServing();
+  await createThrough(renewed, "/after");
+  async function* own() {
+    yield* changes;
+  }
+  const query = withOrigins(own, ensemble.ids.map(addressOf).join(), {}, NEVER_ABORTED);
+  expect(await collect(query({ queryType: "changes", path: "/" }))).toMatchObject([
+    { path: "/before", addresses: ["127.0.0.1"] },
+    { path: "/after", addresses: ["127.0.0.1"] },
+  ]);
 });
 
 describe("with another server that has served the author", () => {
