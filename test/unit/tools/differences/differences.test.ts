@@ -171,7 +171,7 @@ describe("the table of differences", () => {
   });
 
   it("has a case for every detector", () => {
-    // The epoch comes from running servers, so migrate.test.ts covers it.
+    // The epoch comes from running servers, so migrate.ci.test.ts covers it.
     expect(DIFFERENCE_IDS.filter((id) => !CASES.some(([tested]) => tested === id))).toEqual(["epoch-limit"]);
   });
 
