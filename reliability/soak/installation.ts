@@ -11,6 +11,8 @@ import { REPOSITORY } from "../../test/support/repository/root.ts";
 import { ProxyProcess } from "../../test/support/servers/proxy-process.ts";
 import type { ConfigEntries, ServerProcess } from "../../test/support/servers/server-process.ts";
 import { until } from "../../test/support/until.ts";
+import type { DrilledProduct } from "../drills/products.ts";
+import { configureForApache } from "../drills/site/init-files.ts";
 import { saveText } from "../reports/files.ts";
 import { TREE_BYTES_MAX } from "./bulk-churn.ts";
 
@@ -21,6 +23,7 @@ export const CACHED_VALUES = 1800;
 export const DEADLINE_MS = 90_000;
 const HOSTS_MAX = 8;
 const YEAR_MS = 365 * 86_400_000;
+const HTTP_SETTING = /^(admin\.enableServer|metricsProvider\.[\w.]+)=(.*)$/gm;
 const HERE = join(REPOSITORY, "reliability/soak");
 
 /** The intervals and counts that make a month pass in seconds. All other settings are those of `init`. */
@@ -50,6 +53,9 @@ export class Installation {
   expiryMs = 0;
   readonly #removed: ServerProcess[] = [];
   #settings: ConfigEntries = {};
+  #product: DrilledProduct = { kind: "menagerie" };
+  /** The settings of each member that Apache cannot use. */
+  readonly #httpSettings = new Map<ServerProcess, ConfigEntries>();
   #programOf: (member: ServerProcess) => string | undefined = () => undefined;
 
   get backups(): string {
@@ -84,22 +90,28 @@ export class Installation {
     this.#settings = ACCELERATED;
     this.#programOf = (member) => (member === this.restarted ? join(HERE, "short-epochs.mjs") : undefined);
     await this.#startEnsemble();
+    await this.limitBatchClient();
     await this.#startPrograms();
   }
 
-  /** Installs an earlier release, with the intervals of `init`, and starts no program but the proxy. */
-  async startForMaintenance(checkout: string): Promise<void> {
-    await this.#initialise(checkout);
-    this.#programOf = () => join(this.setup.checkout, "dist/bin/zk-server.js");
+  /** Installs a product with the intervals of `init`, and starts no program but the proxy. */
+  async startForMaintenance(product: DrilledProduct): Promise<void> {
+    await this.#initialise(product.checkout ?? REPOSITORY);
+    this.#product = product;
+    this.#programOf = () => join(this.#product.checkout ?? REPOSITORY, "dist/bin/zk-server.js");
     await this.#startEnsemble();
   }
 
-  /** From now on, the commands and every server that starts are those of this checkout. */
-  upgrade(): void {
+  /** From now on, every server that starts is of this product. As the guide says, the commands are never rolled back. */
+  use(product: DrilledProduct): void {
+    this.#product = product;
     this.setup.checkout = REPOSITORY;
   }
 
   launch(member: ServerProcess): void {
+    member.become(this.#product.kind);
+    if (this.#product.kind === "menagerie") member.configure(this.#httpSettings.get(member)!);
+    else configureForApache(member);
     const program = this.#programOf(member);
     member.launch({ systemProperties: PROPERTIES, ...(program && { program }) });
   }
@@ -130,6 +142,10 @@ export class Installation {
   connect(member: ServerProcess, name = "app", options = {}): Promise<Client> {
     const tls = this.setup.pemOf(name);
     return connect(member.address, { tls, connectDeadlineMs: DEADLINE_MS, ...options });
+  }
+
+  async limitBatchClient(): Promise<void> {
+    await this.setup.asAdmin("rule", "add", "identity", "x509:CN=batch", "requests=100");
   }
 
   async renewCertificates(): Promise<void> {
@@ -176,13 +192,14 @@ export class Installation {
   async #startEnsemble(): Promise<void> {
     for (const member of this.members) this.#install(member);
     await this.untilServing();
-    await this.setup.asAdmin("rule", "add", "identity", "x509:CN=batch", "requests=100");
     await this.#createZnodes();
     this.proxy = await ProxyProcess.start(this.setup.variables.MENAGERIE_SERVER!, ...this.#tlsFlags);
   }
 
   #install(member: ServerProcess): void {
     member.configure(this.#settings);
+    const lines = readFileSync(member.configFile, "utf8").matchAll(HTTP_SETTING);
+    this.#httpSettings.set(member, Object.fromEntries([...lines].map(([, key, value]) => [key, value])));
     mountDisk(member.dataDir);
     this.launch(member);
   }

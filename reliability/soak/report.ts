@@ -32,11 +32,15 @@ const FIGURES: readonly Figure[] = [
 ];
 
 /** Writes the report of a stored soak. Returns the exit code. */
-export function reportSoak(folder: string, parts: { hasMaintenance: boolean; hasYear: boolean }): number {
-  const events = parts.hasMaintenance ? loadJson<MaintenanceFindings>(folder, "maintenance") : {};
+export function reportSoak(folder: string, parts: readonly string[]): number {
+  const events = parts
+    .filter((part) => part !== "year")
+    .flatMap((part) => Object.entries(loadJson<MaintenanceFindings>(folder, part)));
   const scope = "every feature works afterwards, within the manual's limits";
-  const { paragraphs, verdicts } = parts.hasYear ? yearReport(folder) : { paragraphs: [], verdicts: [] };
-  const ofEvents = Object.entries(events).map(([check, findings]) => ({ check, scope, findings }));
+  const { paragraphs, verdicts } = parts.includes("year")
+    ? yearReport(folder)
+    : { paragraphs: [], verdicts: [] };
+  const ofEvents = events.map(([check, findings]) => ({ check, scope, findings }));
   return writeReport(folder, "Soak", paragraphs, [...ofEvents, ...verdicts]);
 }
 

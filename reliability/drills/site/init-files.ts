@@ -3,17 +3,18 @@ import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { type Client, connect } from "../../../src/client/index.ts";
 import { REPOSITORY } from "../../../test/support/repository/root.ts";
-import type { ConfigEntries } from "../setup.ts";
+import type { ServerProcess } from "../../../test/support/servers/server-process.ts";
 import type { DrillServer } from "./drill-server.ts";
 
 const SECURE_PORT = 2281;
 /** The drill manages the members and their directories. */
 const MANAGED = /^(server\.|member\.|dataDir$|4lw\.)/;
 
-const FOR_APACHE: ConfigEntries = {
-  serverCnxnFactory: "org.apache.zookeeper.server.NettyServerCnxnFactory",
-  "admin.enableServer": false,
-};
+/** Adapts the settings of `init` to Apache, which needs Netty for TLS and runs here without its HTTP servers. */
+export function configureForApache(server: ServerProcess): void {
+  const serverCnxnFactory = "org.apache.zookeeper.server.NettyServerCnxnFactory";
+  server.configure({ serverCnxnFactory, "admin.enableServer": false }, /^metricsProvider\./);
+}
 
 /** The output of `menagerie init` for the machines of a drill. Apache gets the same certificates. */
 export class InitFiles {
@@ -41,7 +42,7 @@ export class InitFiles {
       ...Object.fromEntries(entries),
       "backup.to": join(this.#directory, "../backups/scheduled"),
     });
-    if (server.product.kind !== "menagerie") server.configure(FOR_APACHE, /^metricsProvider\./);
+    if (server.product.kind !== "menagerie") configureForApache(server);
   }
 
   /** Opens a session as the administrator, which accepts values of any size. */

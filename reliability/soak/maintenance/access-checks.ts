@@ -14,6 +14,7 @@ export async function checkAccess({ apps: [app], installation }: Site): Promise<
   const revoked = setup.pemOf("revoked");
   await setup.asAdmin("certs", "revoke", "revoked", "--dir", setup.directory);
   for (const path of ["/private", "/quota", "/quota/a"]) await app.create(path);
+  await installation.limitBatchClient();
   await setup.asAdmin("rule", "add", "identity", "x509:CN=blocked", "block");
   await setup.asAdmin("rule", "add", "subtree", "/private", "read=x509:CN=app");
   await setup.asAdmin("cli", "setquota", "-N", "2", "/quota");

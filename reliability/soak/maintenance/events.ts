@@ -1,6 +1,8 @@
 import { readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
+import { RELEASED_COMMITS } from "../../../test/support/release/releases.ts";
 import type { ServerProcess } from "../../../test/support/servers/server-process.ts";
+import { BASELINE, buildProduct, type DrilledProduct, productOf } from "../../drills/products.ts";
 import type { Installation } from "../installation.ts";
 import type { PastEvent } from "./feature-check.ts";
 import type { SteadyLoad } from "./steady-load.ts";
@@ -9,28 +11,58 @@ import type { SteadyLoad } from "./steady-load.ts";
 const MISSED_WRITES = 900;
 
 /** What an event does, as the guides describe it. It resolves with the losses that the manual states for it. */
-type Event = (operator: Operator) => Promise<Losses>;
+export type Event = (operator: Operator) => Promise<Losses>;
 type Losses = Partial<Record<keyof Omit<PastEvent, "name">, readonly ServerProcess[]>>;
 
-/** The events in their order. The installation begins with the previous release. */
-export const EVENTS: Readonly<Record<string, Event>> = {
-  async upgrade(operator) {
-    const members = await operator.leaderLast();
-    // The previous release sends its followers snapshots, and takes no backup afterwards.
-    const followers = members.slice(0, -1);
-    operator.installation.upgrade();
-    for (const member of followers) await operator.restart(member);
-    await operator.backUp();
-    await operator.restart(members.at(-1)!);
+const CANDIDATE: DrilledProduct = { kind: "menagerie" };
+
+/** Returns the previous release. Its first build needs the network. */
+export function previousRelease(): DrilledProduct {
+  const commit = RELEASED_COMMITS.at(-1)!;
+  buildProduct(commit);
+  return productOf(commit);
+}
+
+async function upgrade(operator: Operator): Promise<Losses> {
+  const members = await operator.leaderLast();
+  // The previous release sends its followers snapshots, and takes no backup afterwards.
+  const followers = members.slice(0, -1);
+  operator.installation.use(CANDIDATE);
+  for (const member of followers) await operator.restart(member);
+  await operator.backUp();
+  await operator.restart(members.at(-1)!);
+  return { withoutHistory: followers };
+}
+
+/** The events of an installation that begins with Apache, in their order. */
+export const MIGRATION_EVENTS: Readonly<Record<string, Event>> = {
+  async migration(operator) {
+    await operator.rollTo(CANDIDATE);
+    return {};
+  },
+  async "apache-and-back"(operator) {
+    // The leader sends its followers snapshots, because they return as Apache.
+    const followers = (await operator.rollTo({ kind: BASELINE })).slice(0, -1);
+    await operator.rollTo(CANDIDATE);
     return { withoutHistory: followers };
   },
+};
+
+/** The events of an installation that begins with the previous release, in their order. */
+export const EVENTS: Readonly<Record<string, Event>> = {
+  upgrade,
+  async rollback(operator) {
+    // Only the member that restarts last has a leader of the previous release.
+    return { withoutHistory: (await operator.rollTo(previousRelease())).slice(-1) };
+  },
+  "second-upgrade": upgrade,
   async transfer(operator) {
     const [successor] = await operator.leaderLast();
     await operator.run("leader", "transfer", String(successor!.sid));
     return {};
   },
   async "rolling-restart"(operator) {
-    for (const member of await operator.leaderLast()) await operator.restart(member);
+    await operator.rollTo(CANDIDATE);
     return {};
   },
   async "killed-leader"(operator) {
@@ -78,6 +110,8 @@ export const EVENTS: Readonly<Record<string, Event>> = {
   },
 };
 
+export const QUICK_EVENTS: typeof EVENTS = { upgrade, "rolling-restart": EVENTS["rolling-restart"]! };
+
 /** The procedures of the guides. Writes continue while a member is away. */
 export class Operator {
   readonly installation: Installation;
@@ -110,6 +144,14 @@ export class Operator {
   async restart(member: ServerProcess): Promise<void> {
     await member.stop();
     await this.startLate(member);
+  }
+
+  /** Restarts each member as this product, and returns them in that order. */
+  async rollTo(product: DrilledProduct): Promise<ServerProcess[]> {
+    const members = await this.leaderLast();
+    this.installation.use(product);
+    for (const member of members) await this.restart(member);
+    return members;
   }
 
   async startLate(member: ServerProcess): Promise<void> {

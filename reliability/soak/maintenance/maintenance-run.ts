@@ -1,54 +1,53 @@
 import { type Client, connect } from "../../../src/client/index.ts";
-import { RELEASED_COMMITS } from "../../../test/support/release/releases.ts";
-import { buildProduct, productOf } from "../../drills/products.ts";
+import type { DrilledProduct } from "../../drills/products.ts";
 import { saveJson } from "../../reports/files.ts";
 import { DEADLINE_MS, Installation } from "../installation.ts";
 import { checkAccess, checkExpiry } from "./access-checks.ts";
 import { checkBackups } from "./backup-check.ts";
-import { EVENTS, Operator } from "./events.ts";
+import { type Event, Operator } from "./events.ts";
 import type { FeatureCheck, Site, StartCheck } from "./feature-check.ts";
 import { checkAuthors, checkFeed, checkRedactions, checkUndo } from "./history-checks.ts";
 import { checkExport, checkHealth, checkProxy } from "./program-checks.ts";
 import { checkRecipes } from "./recipe-check.ts";
 import { SteadyLoad } from "./steady-load.ts";
 
-/** What was found after each event, by its name. It is stored as maintenance.json. */
+export interface Maintenance {
+  /** The part of the soak test, after which the stored findings and logs are named. */
+  readonly part: string;
+  /** The product with which the installation begins. */
+  readonly origin: DrilledProduct;
+  readonly events: Readonly<Record<string, Event>>;
+}
+
+/** What was found after each event, by its name. */
 export type MaintenanceFindings = Record<string, string[]>;
 
-const CHECKS: readonly StartCheck[] = [
+/** These can begin while the servers are Apache's. */
+const COMMON_CHECKS: readonly StartCheck[] = [checkExpiry, checkUndo, checkRecipes, checkProxy, checkExport];
+const MENAGERIE_CHECKS: readonly StartCheck[] = [
   checkAccess,
-  checkExpiry,
   checkBackups,
-  checkUndo,
   checkAuthors,
   checkRedactions,
   checkFeed,
-  checkRecipes,
-  checkProxy,
-  checkExport,
   checkHealth,
 ];
 const NOT_RUN = "the event did not end";
 const SESSION = { sessionTimeoutMs: 40_000, connectDeadlineMs: DEADLINE_MS };
 
-/** Returns the built checkout of the previous release. Its first build needs the network. */
-export function previousRelease(): string {
-  const commit = RELEASED_COMMITS.at(-1)!;
-  buildProduct(commit);
-  return productOf(commit).checkout!;
-}
-
 /**
  * Takes the ensemble of `init` through routine maintenance while all features are in use, and checks each of them after
  * each event. The intervals are those of `init`, because frequent backups would hide a hole.
  */
-export async function runMaintenance(events: readonly string[], folder: string): Promise<void> {
-  const findings: MaintenanceFindings = Object.fromEntries(events.map((name) => [name, [NOT_RUN]]));
+export async function runMaintenance({ part, origin, events }: Maintenance, folder: string): Promise<void> {
+  const findings: MaintenanceFindings = Object.fromEntries(
+    Object.keys(events).map((name) => [name, [NOT_RUN]]),
+  );
   const installation = new Installation();
   const ending = new AbortController();
   const clients: Client[] = [];
   try {
-    await installation.startForMaintenance(previousRelease());
+    await installation.startForMaintenance(origin);
     for (const name of ["admin", "app", "app"])
       clients.push(
         await connect(installation.allAddresses, { tls: installation.setup.pemOf(name), ...SESSION }),
@@ -57,10 +56,13 @@ export async function runMaintenance(events: readonly string[], folder: string):
     const site: Site = { installation, admin, apps, signal: ending.signal };
     const load = await SteadyLoad.start(site);
     const checks: FeatureCheck[] = [load, checkSessions(clients)];
-    for (const start of CHECKS) checks.push(await start(site));
+    for (const start of COMMON_CHECKS) checks.push(await start(site));
+    const waiting = [...MENAGERIE_CHECKS];
     const operator = new Operator(installation, load);
-    for (const name of events) {
-      findings[name] = await runEvent(name, operator, checks);
+    for (const [name, event] of Object.entries(events)) {
+      if (installation.members.every(({ kind }) => kind === "menagerie"))
+        for (const start of waiting.splice(0)) checks.push(await start(site));
+      findings[name] = await runEvent(name, event, operator, checks);
       console.log(`${name} has ended with ${findings[name].length} findings`);
     }
   } catch (error) {
@@ -69,8 +71,8 @@ export async function runMaintenance(events: readonly string[], folder: string):
       .push(String(error));
   } finally {
     ending.abort();
-    installation.saveLogs(folder, "maintenance-");
-    saveJson(folder, "maintenance", findings);
+    installation.saveLogs(folder, `${part}-`);
+    saveJson(folder, part, findings);
     await Promise.all(clients.map((client) => client.close({ session: "keep" })));
     await installation.dispose();
   }
@@ -78,11 +80,12 @@ export async function runMaintenance(events: readonly string[], folder: string):
 
 async function runEvent(
   name: string,
+  perform: Event,
   operator: Operator,
   checks: readonly FeatureCheck[],
 ): Promise<string[]> {
   for (const check of checks) await check.before?.(name);
-  const { withoutHistory = [], lostDisks = [] } = await EVENTS[name]!(operator);
+  const { withoutHistory = [], lostDisks = [] } = await perform(operator);
   await operator.installation.untilServing();
   const event = {
     name,
