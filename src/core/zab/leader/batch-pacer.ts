@@ -78,6 +78,10 @@ export class BatchPacer {
     return this.#isPacing && this.#awaited > 0 ? this.#deadlineMs : NO_WAIT;
   }
 
+  get recentFlushMs(): number {
+    return this.#flushTime.recentMs;
+  }
+
   /** A write has been given its zxid. */
   proposed(id: SessionId, zxid: Zxid, nowMs: number): void {
     if (this.#latest.size === 0 && !this.#suitsDisk) return;

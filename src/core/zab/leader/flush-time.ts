@@ -3,11 +3,14 @@ import { ZXID_ZERO, type Zxid } from "../../../protocol/zxid.ts";
 const SAMPLE_WEIGHT = 1 / 8;
 /** The leader's flush is representative of the ensemble if it takes at most this many times as long as a commit. */
 const COMMIT_TIMES_MAX = 1.5;
+const RECENT_FLUSHES = 3;
 
-/** Estimates for the `BatchPacer` how long one flush takes, from the leader's own flushes and from the commits. */
+/** Estimates how long one flush takes, from the leader's own flushes and from the commits. */
 export class FlushTime {
   #ownMs = 0;
   #commitMs = 0;
+  readonly #recentMs: number[] = Array(RECENT_FLUSHES).fill(0);
+  #flushCount = 0;
   #appended: Zxid = ZXID_ZERO;
   /** When the flush in progress began, or undefined while the disk is idle. */
   #beganMs: number | undefined;
@@ -15,6 +18,11 @@ export class FlushTime {
   /** The estimate: the mean time of the leader's own flushes, or that of a commit if it is shorter. */
   get ms(): number {
     return Math.min(this.#ownMs, this.#commitMs);
+  }
+
+  /** The shortest of the leader's last few flushes. It ignores a single stall, but rises much sooner than {@link ms}. */
+  get recentMs(): number {
+    return Math.min(...this.#recentMs);
   }
 
   /**
@@ -31,7 +39,11 @@ export class FlushTime {
   }
 
   persisted(zxid: Zxid, nowMs: number): void {
-    if (this.#beganMs !== undefined) this.#ownMs = smooth(this.#ownMs, nowMs - this.#beganMs);
+    if (this.#beganMs !== undefined) {
+      const elapsedMs = nowMs - this.#beganMs;
+      this.#ownMs = smooth(this.#ownMs, elapsedMs);
+      this.#recentMs[this.#flushCount++ % RECENT_FLUSHES] = elapsedMs;
+    }
     // If txns were appended during this flush, the next flush begins at once.
     this.#beganMs = zxid < this.#appended ? nowMs : undefined;
   }

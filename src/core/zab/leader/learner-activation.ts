@@ -35,7 +35,11 @@ export class LearnerActivation {
     this.#leadership = leadership;
     this.#learners = learners;
     this.#onQuorum = onQuorum;
-    this.#sync = new LearnerSync(context, (learner) => this.#isHistorySafeWith(learner));
+    this.#sync = new LearnerSync(
+      context,
+      (learner) => this.#isHistorySafeWith(learner),
+      () => leadership.proposals?.recentFlushMs ?? 0,
+    );
   }
 
   /**

@@ -110,6 +110,11 @@ export class Proposals implements Broadcast {
     return this.#commitTimeMs;
   }
 
+  /** How long a flush of the leader's log has taken lately, or 0 after too few flushes. */
+  get recentFlushMs(): number {
+    return this.#pacer.recentFlushMs;
+  }
+
   /** When {@link sendIfDue} must be called. */
   get nextDeadline(): number {
     return this.#unsent > 0 ? this.#pacer.sendAtMs : Number.POSITIVE_INFINITY;

@@ -11,6 +11,9 @@ const SMALL_DIFF_BYTES = 2 * MIB;
  */
 const LONG_DIFF_BUFFERS = 4;
 const LONG_DIFF_BYTES_MAX = 256 * MIB;
+/** A log stores at most this much with one flush (`BATCH_BYTES_MAX` in `storage/log/txn-log.ts`). */
+const FLUSH_BYTES = 2 * MIB;
+const STORING_MS_MAX = 4000;
 /**
  * Each txn of a long DIFF counts this much in addition to its size. The learner needs about twice the resulting total
  * in memory.
@@ -47,9 +50,22 @@ export function usualDiffLimits({ database, ensemble }: PeerContext, learner: Se
  * any, so such a learner gets the log even if a snapshot would be faster. The size must still be bounded: the learner
  * holds the whole DIFF in memory, and new writes queue behind it on the link. If that queue overflowed, the transfer
  * would start again, with even more to send.
+ *
+ * The learner also cannot stop storing a DIFF that it has received, so writes wait for that if another follower fails.
+ * Slow disks therefore lower the bound, down to the usual one. The leader knows only its own flush time, and assumes
+ * that the learner's is similar.
  */
-export function longDiffLimits({ database, ensemble }: PeerContext): DiffLimits {
-  const shareBytes = Math.min(LONG_DIFF_BYTES_MAX, LONG_DIFF_BUFFERS * database.budget.bufferBytesMax);
+export function longDiffLimits(
+  { database, ensemble }: PeerContext,
+  usual: DiffLimits,
+  flushMs: number,
+): DiffLimits {
+  const diskBytes = Math.max(usual.diffBytesMax, FLUSH_BYTES * Math.floor(STORING_MS_MAX / flushMs));
+  const shareBytes = Math.min(
+    LONG_DIFF_BYTES_MAX,
+    LONG_DIFF_BUFFERS * database.budget.bufferBytesMax,
+    diskBytes,
+  );
   return {
     snapshotSizeFactor: 0,
     diffBytesMax: Math.max(shareBytes, ensemble.snapshotSizeFactor * database.snapshotBytes),

@@ -1,6 +1,7 @@
 import { expect, test, vi } from "vitest";
 import type { Leader } from "../../../../../src/core/zab/leader/leader.ts";
 import { OpCode } from "../../../../../src/protocol/opcode.ts";
+import { BATCH_BYTES_MAX } from "../../../../../src/storage/log/txn-log.ts";
 import { zk } from "../../../../support/core/core-client.ts";
 import { override } from "../../../../support/override.ts";
 import { servingCluster, write } from "../../../../support/zab/cluster-fixtures.ts";
@@ -67,6 +68,28 @@ test.each([
   expect(takeReady.mock.results.flatMap(({ value }) => value.inspections)).toMatchObject([
     { snapshotSizeFactor: 0, diffBytesMax: limitMiB * MIB, txnBytes: 600 },
   ]);
+});
+
+test.each([
+  [[200, 200, 200], 20 * BATCH_BYTES_MAX],
+  [[0, 400, 800, 400], 10 * BATCH_BYTES_MAX],
+  [[800, 0, 800, 800], 256 * MIB],
+])("after flushes of %j ms, the log is limited to %i bytes", (flushesMs, diffBytesMax) => {
+  const { cluster } = withAbsentMember();
+  const leader = cluster.peer(3);
+  override(leader.database, { budget: { ...leader.database.budget, bufferBytesMax: 1024 * MIB } });
+  const client = cluster.connect(3);
+  cluster.slowDisks.add(3);
+  for (const [at, ms] of flushesMs.entries()) {
+    client.request(OpCode.create, zk.createBody(`/slow-${at}`));
+    cluster.advance(ms);
+    cluster.persist(3);
+  }
+  cluster.slowDisks.delete(3);
+  const takeReady = vi.spyOn(leader, "takeReady");
+  cluster.start(1);
+  cluster.until(() => cluster.peer(1).isServing);
+  expect(takeReady.mock.results.flatMap(({ value }) => value.inspections)).toMatchObject([{ diffBytesMax }]);
 });
 
 test("the transfer continues while the other follower responds", () => {
