@@ -112,6 +112,8 @@ export const DRILLS: readonly Drill[] = [
       for (const server of op.members) server.configure({ initLimit: 1 });
       await op.start(...followers);
       await op.write();
+      // Otherwise the clients' random backoff would decide for which sessions the two outages merge.
+      await op.awaitSessions();
       const leader = await op.leader();
       await op.kill(...followers.filter((id) => id !== leader));
       await op.start(former);
