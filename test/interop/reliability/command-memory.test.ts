@@ -31,7 +31,8 @@ async function runWithin(limitMib: number, args: readonly string[], prelude = "t
   ).finally(() => cgroup.remove());
 }
 
-const largeExport = (): string[] => ["export", "/large", join(directoryWith(), "export.json")];
+// Without `--json`, a slow machine would add lines of progress to standard error.
+const largeExport = (): string[] => ["export", "/large", join(directoryWith(), "export.json"), "--json"];
 
 it("a small command spends no memory on a thread", async () => {
   expect(await runWithin(256, ["stat", "/large"])).toEqual({ hasSucceeded: true, err: "" });
