@@ -69,7 +69,7 @@ function machine(sizes: Record<string, number>) {
     return { server, zk, log, version, write, stop: () => zk.close().then(() => server.close()) };
   };
   const snapshots = async () => snapshotNames(await disk.list("/data/version-2")).map(({ name }) => name);
-  return { disk, start, snapshots };
+  return { disk, space, start, snapshots };
 }
 
 test("history gives way before a backup fails, and never with more than 1.25 GiB besides the room for snapshots", () => {
@@ -133,14 +133,15 @@ describe("a server that writes more than its disk holds", () => {
   });
 
   test("keeps as much history as fits", async () => {
-    const { disk, start, snapshots } = machine({ "/data": 4 * MB });
+    const { disk, space, start, snapshots } = machine({ "/data": 4 * MB });
     const { write, stop } = await start({ ...HISTORY, snapCount: "40" });
     await write(2.5 * MB);
     expect((await snapshots()).at(-1)).toBe("snapshot.0");
     await write(3 * MB);
     await stop();
     await (await start(HISTORY)).stop();
-    expect(disk.usedBytes / (4 * MB)).toSatisfy((share: number) => share > 0.55 && share < 0.76);
+    const { freeBytes, totalBytes } = space("/data");
+    expect(freeBytes / totalBytes).toSatisfy((share: number) => share > 0.25 && share < 0.45);
     const names = await disk.list("/data/version-2");
     expect(logNames(names)[0]!.zxid).toBeLessThanOrEqual(snapshotNames(names).at(-1)!.zxid);
   });
