@@ -45,7 +45,8 @@ function machine(sizes: Record<string, number>) {
       // Finished files never change, and copying them for each write would be slow.
       const length = lengths.get(file) ?? disk.get(file)!.length;
       if (/\/snapshot\.\w+$/.test(file)) lengths.set(file, length);
-      freeBytes -= length;
+      // Like a real file system and `usedBytes`, this counts whole blocks.
+      freeBytes -= Math.ceil(length / 4096) * 4096;
     }
     return { freeBytes: Math.max(0, freeBytes), totalBytes: sizes[root]! };
   };
@@ -69,7 +70,7 @@ function machine(sizes: Record<string, number>) {
     return { server, zk, log, version, write, stop: () => zk.close().then(() => server.close()) };
   };
   const snapshots = async () => snapshotNames(await disk.list("/data/version-2")).map(({ name }) => name);
-  return { disk, space, start, snapshots };
+  return { disk, start, snapshots };
 }
 
 test("history gives way before a backup fails, and never with more than 1.25 GiB besides the room for snapshots", () => {
@@ -133,15 +134,14 @@ describe("a server that writes more than its disk holds", () => {
   });
 
   test("keeps as much history as fits", async () => {
-    const { disk, space, start, snapshots } = machine({ "/data": 4 * MB });
+    const { disk, start, snapshots } = machine({ "/data": 4 * MB });
     const { write, stop } = await start({ ...HISTORY, snapCount: "40" });
     await write(2.5 * MB);
     expect((await snapshots()).at(-1)).toBe("snapshot.0");
     await write(3 * MB);
     await stop();
     await (await start(HISTORY)).stop();
-    const { freeBytes, totalBytes } = space("/data");
-    expect(freeBytes / totalBytes).toSatisfy((share: number) => share > 0.25 && share < 0.45);
+    expect(disk.usedBytes / (4 * MB)).toSatisfy((share: number) => share > 0.55 && share < 0.76);
     const names = await disk.list("/data/version-2");
     expect(logNames(names)[0]!.zxid).toBeLessThanOrEqual(snapshotNames(names).at(-1)!.zxid);
   });
