@@ -112,7 +112,7 @@ export const DRILLS: readonly Drill[] = [
       for (const server of op.members) server.configure({ initLimit: 1 });
       await op.start(...followers);
       await op.write();
-      // Otherwise the clients' random backoff would decide for which sessions the two outages merge.
+      // The sessions reconnect first, or random backoff would decide which of them survive the second outage.
       await op.awaitSessions();
       const leader = await op.leader();
       await op.kill(...followers.filter((id) => id !== leader));

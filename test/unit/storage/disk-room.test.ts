@@ -45,7 +45,7 @@ function machine(sizes: Record<string, number>) {
       // Finished files never change, and copying them for each write would be slow.
       const length = lengths.get(file) ?? disk.get(file)!.length;
       if (/\/snapshot\.\w+$/.test(file)) lengths.set(file, length);
-      // Like a real file system and `usedBytes`, this counts whole blocks.
+      // Like a real file system and `disk.usedBytes`, this counts whole blocks.
       freeBytes -= Math.ceil(length / 4096) * 4096;
     }
     return { freeBytes: Math.max(0, freeBytes), totalBytes: sizes[root]! };
