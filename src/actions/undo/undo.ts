@@ -2,8 +2,6 @@ import { IN_FLIGHT_MAX, inParallel } from "../../base/concurrency.ts";
 import { type Client, KeeperError } from "../../client/index.ts";
 import { counterOf, trailingSequence } from "../../protocol/counter-marker.ts";
 import type { HistoryLine, RangeLine, StepLine } from "../../protocol/history.ts";
-import { LAST_CHANGE_ZXID } from "../../protocol/operation-marker.ts";
-import { zxidText } from "../../protocol/zxid.ts";
 import { ActionError, PostconditionError } from "../action-error.ts";
 import { statOf } from "../sequence-counter.ts";
 import { absence } from "../walk/paced-walk.ts";
@@ -32,8 +30,6 @@ export interface UndoOptions {
 export interface UndoResult extends Pick<UndoWriter, "applied" | "failedRaises"> {
   /** The restored jobs that another client has already deleted again. */
   readonly consumed: readonly string[];
-  /** A txn of the undo, with which another undo reverses it. Undefined if it had no steps. */
-  readonly zxid: string | undefined;
 }
 
 /** An undo has stopped after its checks, because of `cause`. */
@@ -120,17 +116,12 @@ export async function applyUndo(
     throw new ActionError(`${error.message}. Nothing was changed.`, error.code);
   });
   await confirm?.(txns, warnings);
-  let zxid: string | undefined;
-  const writer = new UndoWriter(client, signal, (applied) => {
-    // Later txns may only raise a counter, and then belong to no operation.
-    if (applied > 0) zxid ??= zxidText(client[LAST_CHANGE_ZXID]);
-    onProgress(applied);
-  });
+  const writer = new UndoWriter(client, signal, onProgress);
   try {
     await writer.verify(steps);
     await writer.run(root, txns);
     const consumed = txns.length > 1 ? await checkResult(client, steps) : [];
-    return { applied: writer.applied, failedRaises: writer.failedRaises, consumed, zxid };
+    return { applied: writer.applied, failedRaises: writer.failedRaises, consumed };
   } catch (error) {
     throw new UndoStoppedError(error, writer);
   }

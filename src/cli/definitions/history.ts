@@ -88,9 +88,9 @@ const undo = historyCommand("undo", {
   summary: "bring back a deleted subtree, or revert one operation or the changes of a period",
   details:
     "With only a path, the command reverts one session's deletion: the last one of that znode, or else the only one " +
-    "below it. If you may mean another one, it lists them at a terminal and lets you pick. With --no-guess, it " +
-    "changes nothing, prints a command for each, and exits with 1. Otherwise, as with --yes, it may guess, and then " +
-    "says so in its last line. To revert a wrong value, give --from the last good state, and name the narrowest " +
+    "below it. If you may mean another one, it lists them at a terminal and lets you pick. Otherwise, as with " +
+    "--yes, it changes nothing, prints a command for each, and exits with 1. " +
+    "To revert a wrong value, give --from the last good state, and name the narrowest " +
     "path, because every later change below it is reverted. " +
     `A zxid stands for the whole operation that it belongs to, such as a recursive delete or an import. ${VERSIONS_NOTE}. ` +
     "Ephemeral znodes, reconfigurations and redactions are skipped. With --data-dir, the plan is computed " +
@@ -111,7 +111,7 @@ const undo = historyCommand("undo", {
     RANGE_FLAGS[1]!,
     {
       syntax: "--no-guess",
-      description: "change nothing if it is not certain which deletion the path means",
+      description: "at a terminal, do not ask which deletion the path means, but print a command for each",
     },
     {
       syntax: "--txn",
@@ -128,7 +128,7 @@ const undo = historyCommand("undo", {
   ],
   examples: [
     "menagerie undo /jobs",
-    "menagerie undo /jobs --no-guess --yes",
+    "menagerie undo /jobs --yes",
     "menagerie undo 0x1a --dry-run",
     'menagerie undo --from "10m ago" /config/db',
   ],

@@ -12,7 +12,7 @@ import type { StepLine } from "../../protocol/history.ts";
 import { CallRejectedError, failureOf } from "../failure.ts";
 import { LIMITS } from "../limits.ts";
 import { EXAMPLES_MAX, type Omission, type Pieces, type RestorePreview } from "../shared/api.ts";
-import { chosenDeletion, type Picks, unaskedDeletion } from "./restore-choices.ts";
+import { chosenDeletion, type Picks } from "./restore-choices.ts";
 import { withProgress } from "./with-progress.ts";
 import { tooLarge } from "./writes.ts";
 
@@ -36,9 +36,9 @@ export async function* previewRestore(
   }: Target & { readonly from?: string | undefined; readonly zxid?: string | undefined },
 ): AsyncIterable<RestorePreview> {
   const isDeletion = (zxid ?? from) === undefined;
-  const deletion = isDeletion
-    ? ((await chosenDeletion(client, target)) ?? (await unaskedDeletion(client, target.path)))
-    : undefined;
+  const deletion = isDeletion ? await chosenDeletion(client, target) : undefined;
+  if (isDeletion && deletion === undefined)
+    throw new CallRejectedError("BADARGUMENTS", "A restore needs one of from, zxid and asOf.");
   const reverted =
     zxid === undefined ? { from: deletion?.from ?? from!, to: deletion?.to ?? "now" } : { zxid };
   const { plan, preview } = await planRestore(client, target, reverted, deletion);

@@ -209,10 +209,12 @@ test("a visitor picks among the deletions that a restore may mean", async () => 
   const boxes = tab.page.locator("dialog").getByRole("checkbox");
   expect([await boxes.count(), await tab.violations()]).toEqual([4, []]);
   expect(await tab.page.locator("dialog .notice").count()).toBe(0);
+  expect(await tab.page.locator("dialog").getByRole("checkbox", { checked: true }).count()).toBe(0);
+  await boxes.nth(3).check();
   await tab.answer("Show the plan");
   await tab.see("4 znodes");
   await tab.answer("Pick other deletions");
-  await tab.page.getByRole("checkbox", { name: "Suggested" }).uncheck();
+  await boxes.nth(3).uncheck();
   for (const at of [0, 1]) await boxes.nth(at).check();
   await tab.answer("Show the plan");
   await tab.see("3 znodes");

@@ -19,7 +19,10 @@ async function start(entries?: Record<string, string>) {
   };
   const copy = async (path: string, destination: string, mode = "copy", run = "write") =>
     (await api.pieces("copy", { ...(await seen(path)), destination, mode, run })).at(-1)!;
-  const plan = async (target: { path: string; scope: string; from?: string }) => {
+  const plan = async (given: { path: string; scope: string; from?: string }) => {
+    const [choices] =
+      given.from === undefined ? await api.pieces("restoreChoices", { path: given.path }) : [];
+    const target = { ...given, asOf: choices?.asOf };
     const preview = (await api.pieces("restorePlan", target))[0]!;
     const { from, to, fingerprint } = preview;
     return { ...preview, apply: () => api.pieces("restore", { ...target, from, to, fingerprint }) };
@@ -185,8 +188,8 @@ test("an ACL is applied to all descendants, even if it forbids reading them", as
 describe("a restore", () => {
   test("brings back a subtree that was deleted in many txns, with its sequence counter", async () => {
     const { zk, plan, text } = await start();
-    await zk.createAll("/a/old");
-    await zk.delete("/a/old");
+    await zk.create("/a");
+    await zk.multi([op.create("/a/marker"), op.delete("/a/marker")]);
     const { path } = await zk.create("/a/job-", { data: "work", mode: "persistent-sequential" });
     await zk.create("/a/session", { mode: "ephemeral" });
     for (const each of [path, "/a/session", "/a"]) await zk.delete(each);

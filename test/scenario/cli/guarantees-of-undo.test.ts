@@ -152,61 +152,36 @@ describe("an undo from the files, to an ACL that does not let you read,", () => 
     await zk.delete(`${root}/n-0000000000`);
     await zk.setAcl(root, parseAcl(`auth::cdrwa,world:anyone:${perms}`));
     await zk.deleteAll(root);
-    const { out, err } = await undo(root);
+    const { out, err } = await undo(zxidText(zk.lastZxid), root);
     expect([out + err, await zk.countDescendants(root)]).toEqual([expect.stringContaining(result), 2]);
   });
 });
 
-test("undo PATH restores a deletion that stopped midway, and keeps the applications' writes", async () => {
+/** Runs the command that an uncertain `undo` prints first. */
+async function undoFirstListed(root: string) {
+  const zxids = await zxidsOf(root);
+  const { code, err } = await menagerie("undo", root, "--yes");
+  expect([code, await zxidsOf(root)]).toEqual([1, zxids]);
+  return menagerie(.../^ {2}menagerie (.*)/m.exec(err)![1]!.split(" "));
+}
+
+test("a printed command restores a deletion that stopped midway, and keeps the applications' writes", async () => {
   const root = await newTree(3);
-  const enqueue = async (job: number) => void (await zk.create(`${root}/b2/job${job}`));
+  await zk.delete(`${root}/b2/n0`);
   await anyone.deleteAll(`${root}/b0`, { batchSize: 1 });
   await zk.set(root, "newer");
-  await enqueue(0);
-  await zk.delete(`${root}/b2/n0`);
   await anyone.deleteAll(`${root}/b1`, { batchSize: 1 });
-  for (const job of [1, 2, 3]) await enqueue(job).then(() => zk.delete(`${root}/b2/n${job}`));
-  expect((await menagerie("undo", root, "--yes")).out).toContain("Undone with 22 changes");
-  expect((await menagerie("undo", root, "--yes")).out).toContain("nothing to undo");
-  expect([await size(root), (await zk.getText(root)).value]).toEqual([34, "newer"]);
+  expect((await undoFirstListed(root)).out).toContain("Undone with 22 changes");
+  expect([await size(root), (await zk.getText(root)).value]).toEqual([33, "newer"]);
 });
 
-test("undo PATH prefers a recent partial deletion to an older one that was undone", async () => {
-  const root = await newTree(3);
-  await anyone.deleteAll(root);
-  await menagerie("undo", root, "--yes");
-  await zk.set(`${root}/b0/n0`, "newer");
-  await zk.create(`${root}/b0/added`);
-  await anyone.deleteAll(`${root}/b0`, { batchSize: 1 });
-  expect((await menagerie("undo", root, "--yes")).out).toContain("Undone with 12 changes");
-  expect([await size(root), (await zk.getText(`${root}/b0/n0`)).value]).toEqual([35, "newer"]);
-});
-
-test("undo PATH does not take one recreated znode in each branch for an undone deletion", async () => {
-  const root = await newTree(14);
-  const tops = Array.from({ length: 14 }, (_, at) => `${root}/b${at}`);
-  const paths = tops.flatMap((top) => [...Array.from({ length: 10 }, (_, at) => `${top}/n${at}`), top]);
-  await anyone.multi([...paths, root].map((path) => op.delete(path)));
-  await zk.multi([root, ...tops, ...tops.map((top) => `${top}/n0`)].map((path) => op.create(path)));
-  await anyone.delete(`${root}/b0/n0`);
-  const { out, err } = await menagerie("undo", root, "--dry-run");
-  expect(out + err).toContain("before its deletion began");
-});
-
-test("undo PATH names the deletions that it leaves out, with a command that reverts them", async () => {
-  const follow = ({ err }: { err: string }) =>
-    menagerie(.../undo --from [^`]+/.exec(err)![0].split(" "), "--yes", "--partial");
+test("a printed command restores the root without an earlier deletion by another session", async () => {
   const root = await newTree(2);
   await zk.delete(`${root}/b1/n0`);
   await zk.set(root, "newer");
   await anyone.deleteAll(root);
-  const undone = await menagerie("undo", root, "--yes");
-  expect([undone.err, await size(root)]).toEqual([
-    expect.stringMatching(/leaves out the deletion .*b1\/n0/),
-    22,
-  ]);
-  await follow(undone);
-  expect([await size(root), (await zk.getText(root)).value]).toEqual([23, "newer"]);
+  await undoFirstListed(root);
+  expect([await size(root), (await zk.getText(root)).value]).toEqual([22, "newer"]);
 });
 
 describe("undo PATH beside a worker", () => {
@@ -225,27 +200,11 @@ describe("undo PATH beside a worker", () => {
     return { root, queue, finishJobs, state };
   }
 
-  async function expectChoice({ root, state }: Awaited<ReturnType<typeof shop>>) {
-    const zxids = await zxidsOf(root);
-    const { code, err } = await menagerie("undo", root, "--yes", "--partial");
-    const commands = [...err.matchAll(/`menagerie (undo .*)`/g)].map((match) => match[1]!.split(" "));
-    expect([code, commands.length > 1, await zxidsOf(root)]).toEqual([1, true, zxids]);
-    expect([(await menagerie(...commands[0]!, "--yes")).code, await state()]).toEqual([0, [true, 0]]);
-  }
-
-  test.each([1, 2])("prints a command for each deletion if %i jobs were finished since", async (count) => {
-    const app = await shop();
-    await app.finishJobs(5);
-    await anyone.deleteAll(app.root);
-    await app.finishJobs(count);
-    await expectChoice(app);
-  });
-
-  test("does so too if a job was finished just before", async () => {
-    const app = await shop();
-    await app.finishJobs(1);
-    await anyone.deleteAll(app.root);
-    await expectChoice(app);
+  test("restores the subtree and no job if a job was finished just before", async () => {
+    const { root, finishJobs, state } = await shop();
+    await finishJobs(1);
+    await anyone.deleteAll(root);
+    expect([(await menagerie("undo", root, "--yes")).code, await state()]).toEqual([0, [true, 0]]);
   });
 
   test("and if another worker had just started a job again", async () => {
@@ -259,17 +218,20 @@ describe("undo PATH beside a worker", () => {
     await recordStart(other, { path, stat });
     await zk.delete(finished.path);
     await anyone.deleteAll(app.root);
-    await expectChoice(app);
+    expect((await menagerie("undo", app.root, "--yes")).code).toBe(0);
     expect([await size(path), await size(finished.path)]).toEqual([1, 0]);
   });
 
-  test.each([0, 3, 12])("restores the subtree and no job if %i jobs were finished since", async (count) => {
-    const { root, finishJobs, state } = await shop();
-    await finishJobs(5);
-    await anyone.deleteAll(root);
-    await finishJobs(count);
-    expect([(await menagerie("undo", root, "--yes")).code, await state()]).toEqual([0, [true, 0]]);
-  });
+  test.each([0, 1, 2, 3, 12])(
+    "restores the subtree and no job if %i jobs were finished since",
+    async (count) => {
+      const { root, finishJobs, state } = await shop();
+      await finishJobs(5);
+      await anyone.deleteAll(root);
+      await finishJobs(count);
+      expect([(await menagerie("undo", root, "--yes")).code, await state()]).toEqual([0, [true, 0]]);
+    },
+  );
 
   test("restores a waiting job whose name a new one has had since, but not a second time", async () => {
     const { root, queue, finishJobs, state } = await shop();

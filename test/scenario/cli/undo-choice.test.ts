@@ -27,6 +27,9 @@ function run(line: string | readonly string[], answers?: string[], variables = {
   const prompt = answers && (async () => answers.shift()!);
   return runMenagerie([...args, "--server", server.connectString], { prompt: async () => prompt, variables });
 }
+/** The arguments of each command in a refusal. */
+const commandsIn = (err: string) =>
+  [...err.matchAll(/^ {2}menagerie (.*)$/gm)].map(([, line]) => line!.split(" "));
 const namesIn = async (path: string) => (await zk.children(path)).children.toSorted().join(" ");
 
 describe("two deletions, half an hour apart", () => {
@@ -42,11 +45,9 @@ describe("two deletions, half an hour apart", () => {
     ["2", "a"],
     ["1, 2", "a b"],
   ])("at a terminal, the answer %j restores %s", async (answer, names) => {
-    const { code, out, err } = await run("undo /app", [answer, "y"]);
-    expect(err).toMatch(
-      /1\. \(suggested\) 20.*: session 0x\w+ deleted 2 znodes: \/app\/b, \/app\/b\/x\.\n {2}2\. 20/,
-    );
-    expect([code, await namesIn("/app"), out.includes("guess")]).toEqual([0, names, false]);
+    const { code, err } = await run("undo /app", [answer, "y"]);
+    expect(err).toMatch(/1\. 20.*: session 0x\w+ deleted 2 znodes: \/app\/b, \/app\/b\/x\.\n {2}2\. 20/);
+    expect([code, await namesIn("/app")]).toEqual([0, names]);
   });
 
   test.each([[["q"]], [["", "y"]], [["3"]], [["one"]], [["1", "n"]]])(
@@ -56,28 +57,49 @@ describe("two deletions, half an hour apart", () => {
     },
   );
 
-  test("--no-guess prints a working command for each, also at a terminal", async () => {
-    const { code, err } = await run("undo /app --no-guess", []);
-    expect([code, await namesIn("/app")]).toEqual([1, ""]);
-    for (const [, command] of err.matchAll(/`(menagerie undo .*)`/g)) await run(`${command} --yes`);
-    expect(await namesIn("/app")).toBe("a b");
+  test.each([
+    ["--yes", undefined],
+    ["--yes", []],
+    ["--no-guess", []],
+    ["--dry-run --partial", []],
+  ])(
+    "with %s and the answers %j, it changes nothing and names each deleted znode",
+    async (flags, answers) => {
+      const { code, err } = await run(`undo /app ${flags}`, answers);
+      expect([code, await namesIn("/app")]).toEqual([1, ""]);
+      const repeated = flags === "--no-guess" ? [] : flags.split(" ").reverse();
+      expect(commandsIn(err)).toEqual(
+        ["/app/b", "/app/a"].map((path) => ["undo", path, "--server", server.connectString, ...repeated]),
+      );
+    },
+  );
+
+  test("each printed command works as it stands", async () => {
+    const restored: string[] = [];
+    for (const command of commandsIn((await run("undo /app --yes")).err)) {
+      await runMenagerie(command);
+      restored.push(await namesIn("/app"));
+    }
+    expect(restored).toEqual(["b", "a b"]);
   });
 
-  test("a guess ends with the others, and with how to reverse it", async () => {
-    const closing = (await run("undo /app --yes", [])).out.trim().split("\n").at(-1)!;
-    expect(closing).toMatch(
-      /^Undone with 2 changes. This was a guess: it chose 1 of 2 deletions, and left out \/app\/a\./,
+  test("a printed command gives the period if the znode's name would mean a later deletion", async () => {
+    await zk.create("/app/a", { data: "later" });
+    await run("delete /app/a");
+    const command = commandsIn((await run("undo /app --yes")).err).find((each) =>
+      each.includes("--deleted-by"),
     );
-    expect(await namesIn("/app")).toBe("b");
-    await run(`${/`(.*)`/.exec(closing)![1]} --yes`);
-    expect(await namesIn("/app")).toBe("");
+    await runMenagerie(command!);
+    expect((await zk.getText("/app/a")).value).toBe("/app/a");
   });
 
-  test("so does its JSON", async () => {
-    const { guess } = jsonLines((await run("undo /app --yes --json")).out).at(-1);
-    expect(guess).toMatchObject({ deletions: 2, chosen: 1, others: [{ znodes: 1, paths: ["/app/a"] }] });
-    for (const command of [guess.reverse, guess.others[0].command]) await run(`${command} --yes`);
-    expect(await namesIn("/app")).toBe("a");
+  test("a refusal shows no password, and has the code CONFLICT", async () => {
+    const { error } = jsonLines((await run("undo /app --yes --json --auth ann:s3cr3t")).err).at(-1);
+    expect(error).toMatchObject({
+      code: "CONFLICT",
+      message: expect.stringContaining("--auth USER:PASSWORD --json --yes"),
+    });
+    expect(error.message).not.toContain("s3cr3t");
   });
 
   test("a picked deletion returns with a parent that was deleted later, and without its siblings", async () => {
@@ -120,9 +142,8 @@ test("a choice is not certain if an ACL hides changes, one of which may be the m
   await zk.delete("/app/old");
   await server.advanceClock("30m");
   await zk.delete("/app/key");
-  const { code, err } = await run("undo /app --no-guess --yes");
+  const { code, err } = await run("undo /app --yes");
   expect([code, await namesIn("/app"), err.includes("/app/key")]).toEqual([1, "", false]);
-  expect((await run("undo /app --yes")).out).toContain("This was a guess");
 });
 
 test("the command for a loop warns of the jobs that were finished in its period", async () => {
@@ -147,8 +168,9 @@ test("a first attempt that has removed only a job's child is not taken for a fin
   await zk.create(`${path}/input`);
   await zk.delete(`${path}/input`);
   await run("delete -R /app");
-  expect((await run("undo /app --no-guess --yes")).code).toBe(1);
-  await run("undo /app --yes");
+  const { code, err } = await run("undo /app --yes");
+  expect(code).toBe(1);
+  await runMenagerie(commandsIn(err).at(-1)!);
   expect(await namesIn(path)).toBe("input");
 });
 
@@ -156,30 +178,17 @@ test("a certain undo ends with the finished jobs that it has left out", async ()
   await zk.createAll("/app/db", { data: "settings" });
   await zk.delete((await zk.create("/app/job-", { mode: "persistent-sequential" })).path);
   await run("delete -R /app");
-  expect((await run("undo /app --no-guess --yes")).out).toMatch(/2 changes\. Left out: 1 finished job\.\n$/);
+  expect((await run("undo /app --yes")).out).toMatch(/2 changes\. Left out: 1 finished job\.\n$/);
 });
 
-test("--yes alone refuses to leave out a first attempt that has deleted only jobs", async () => {
-  await zk.createAll("/app/db", { data: "settings" });
-  for (let count = 0; count < 3; count++) await zk.create("/app/job-", { mode: "persistent-sequential" });
-  const names = await namesIn("/app");
-  for (const name of names.split(" ").slice(1, 3)) await zk.delete(`/app/${name}`);
-  await run("delete -R /app");
-  expect((await run("undo /app", ["n"])).err).toContain("It leaves out 2 finished jobs");
-  const { code, err } = await run("undo /app --yes");
-  expect([code, await namesIn("/")]).toEqual([1, "zookeeper"]);
-  await run(`${/all changes of that period, run `(.*)`/.exec(err)![1]} --yes`);
-  expect(await namesIn("/app")).toBe(names);
-});
-
-test("a script is told PASTUNKNOWN if only a consumer has deleted znodes", async () => {
-  for (const name of ["a", "b", "c"]) {
-    await zk.createAll(`/q/${name}`);
-    await zk.delete(`/q/${name}`);
-    await server.advanceClock("1m");
-  }
-  await zk.create("/q/d");
-  expect(jsonLines((await run("undo /q --yes --json")).err).at(-1).error.code).toBe("PASTUNKNOWN");
+test("finished jobs do not crowd a refusal", async () => {
+  await zk.createAll("/app/db");
+  await run("delete /app/db");
+  for (let count = 0; count < 8; count++)
+    await run(["delete", (await zk.create("/app/job-", { mode: "persistent-sequential" })).path]);
+  const { err } = await run("undo /app --yes");
+  expect([commandsIn(err).length, commandsIn(err)[0]![1]]).toEqual([4, "/app/db"]);
+  expect(err).toContain("For 5 more deletions");
 });
 
 test("an import ends with what pruning has kept", async () => {

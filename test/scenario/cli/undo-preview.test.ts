@@ -16,10 +16,10 @@ test.each(["--dry-run", "--data-dir"])(
 
     const source = flag === "--dry-run" ? ["--server", server.connectString] : [dataDir];
     const prompt = vi.fn(async () => "");
-    const { code, out } = await runMenagerie(["undo", "/app", flag, ...source], {
+    const { code, err } = await runMenagerie(["undo", "/app", flag, ...source], {
       prompt: async () => prompt,
     });
     expect(prompt).not.toHaveBeenCalled();
-    expect([code, out]).toEqual([0, expect.stringMatching(/create \/app\/b.*Nothing was changed.*a guess/s)]);
+    expect([code, err]).toEqual([1, expect.stringMatching(`menagerie undo /app/b .*${flag}`)]);
   },
 );

@@ -39,7 +39,14 @@ export function viewContext(overrides: Overrides<ViewContext> = {}): ViewContext
 export function historicalContext(overrides: Overrides<HistoricalContext> = {}): HistoricalContext {
   const console = { out: ignore, err: ignore };
   return override<HistoricalContext>(
-    { ...PLAIN, async *sendQuery() {}, client: undefined, prompt: undefined, console },
+    {
+      ...PLAIN,
+      async *sendQuery() {},
+      client: undefined,
+      prompt: undefined,
+      undoCommand: (args) => `menagerie undo ${args}`,
+      console,
+    },
     overrides,
   );
 }

@@ -133,8 +133,9 @@ export const MATCH_DELETES: Table<[path: string, name: string]> = {
 export const UNDOS: Table<[path: string, what?: { zxid?: string | undefined; from?: string }]> = {
   menagerie: (at, path, what) => printed(at.menagerie(...undoLine(path, what))),
   shell: (at, path, what) => printed(at.shell(...undoLine(path, what))),
-  dashboard({ dashboard }, path, { zxid, from } = {}) {
-    const target = { path, scope: "subtree", zxid };
+  async dashboard({ dashboard }, path, { zxid, from } = {}) {
+    const [choices] = (zxid ?? from) === undefined ? await dashboard.pieces("restoreChoices", { path }) : [];
+    const target = { path, scope: "subtree", zxid, asOf: choices?.asOf };
     const preview = dashboard.pieces("restorePlan", { ...target, from }).then(([plan]) => plan!);
     return thrown(
       preview.then(({ from, to, fingerprint }) =>

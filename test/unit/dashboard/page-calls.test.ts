@@ -1,5 +1,6 @@
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { ActionError } from "../../../src/actions/action-error.ts";
+import { currentZxid } from "../../../src/actions/operation.ts";
 import { NO_ACCESS } from "../../../src/admin/top-traffic.ts";
 import { ClosedError } from "../../../src/client/errors.ts";
 import { ZERO_STAT } from "../../../src/core/tree/system-znodes.ts";
@@ -280,7 +281,9 @@ describe("a restore", () => {
     const root = await world.plant("/a");
     await world.zk.delete(`${root}/a`);
     await CALLS.setQuota(callWith({ path: root, countHardLimit: 1 }));
-    const [preview] = await collect(previewRestore(world.zk, { path: `${root}/a`, scope: "subtree" }));
+    const [preview] = await collect(
+      previewRestore(world.zk, { path: `${root}/a`, scope: "subtree", asOf: await currentZxid(world.zk) }),
+    );
     expect(preview!.to).toBe((await readZnode(world.zk, root)).stat.pzxid);
     expect(preview!.notes.join()).toContain("enforceQuota");
   });
@@ -422,6 +425,8 @@ test("a preview shows a missing permission as a conflict", async () => {
   const root = await world.plant("/a");
   await world.zk.delete(`${root}/a`);
   await world.protect(root, "r");
-  const [preview] = await collect(previewRestore(world.zk, { path: `${root}/a`, scope: "subtree" }));
+  const [preview] = await collect(
+    previewRestore(world.zk, { path: `${root}/a`, scope: "subtree", asOf: await currentZxid(world.zk) }),
+  );
   expect(preview).toMatchObject({ counts: { conflict: 1 }, steps: [] });
 });

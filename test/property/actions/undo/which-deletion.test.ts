@@ -1,5 +1,4 @@
 // `undo PATH` on generated applications with one mistaken deletion. Run one seed with `-t "seed 17$"`.
-import { readFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";
 import { runMenagerie } from "../../../support/cli/run-menagerie.ts";
 import {
@@ -11,40 +10,26 @@ import {
 import { IS_FULL_TIER } from "../../../support/suites/tiers.ts";
 
 const UNCLEAR = "unclear which deletion";
-const RELEASED = readFileSync(new URL("../../../golden/vectors/undo-0.9.0.txt", import.meta.url), "utf8")
-  .trim()
-  .split("\n")
-  .map((line) => line.split(" "))
-  .map(([seed, ...attempts]) => [Number(seed), attempts.map((each) => each.split(":"))] as const);
-const seeds = (inCi: number, inFull: number) => RELEASED.slice(0, IS_FULL_TIER ? inFull : inCi);
+const seeds = (inCi: number, inFull: number): number[] =>
+  Array.from({ length: IS_FULL_TIER ? inFull : inCi }, (_, at) => at + 1);
 
-const closingLine = ({ out }: Attempt): string => out.trim().split("\n").at(-1)!;
 const report = ({ scenario }: Round, { faults, out, err }: Attempt): string =>
   `${JSON.stringify(scenario.story)}\n${out}${err}${faults.join("\n")}`;
 
 describe("a script", () => {
-  test.each(seeds(80, 600))("seed %i", async (seed, released) => {
-    let isLikeRelease = true;
+  test.each(seeds(80, 600))("seed %i", async (seed) => {
     let restoredJobs: [string, string][] = [];
-    const attempts = await playRounds(seed, runMenagerie, async (round, position) => {
-      const [verdict, digest] = (isLikeRelease && released[position]) || [];
-      let attempt = await round.attempt(["--yes", "--no-guess"]);
+    await playRounds(seed, runMenagerie, async (round) => {
+      const attempt = await round.attempt(["--yes"]);
       expect(
         attempt.verdict !== "wrong" || isWithinLimits(round, attempt.faults),
         report(round, attempt),
       ).toBe(true);
-      if (attempt.err.includes(UNCLEAR)) {
+      if (attempt.err.includes(UNCLEAR))
         expect([attempt.verdict, attempt.err]).toEqual([
           "refused",
-          expect.stringContaining("`menagerie undo --from"),
+          expect.stringContaining("\n  menagerie undo "),
         ]);
-        attempt = await round.attempt(["--yes"]);
-        if (attempt.verdict !== "refused") expect(closingLine(attempt)).toContain("This was a guess");
-        // The release has run some restored jobs again, which is now refused.
-        const isCorrected = verdict === "wrong" && attempt.err.includes("Some were restored before");
-        if (digest !== undefined && !isCorrected) expect(attempt.digest, report(round, attempt)).toBe(digest);
-      }
-      if (verdict === "right") expect(attempt.verdict, report(round, attempt)).toBe("right");
       const tree = await round.scenario.tree();
       const isRerun = ([path, value]: [string, string]) =>
         attempt.faults.includes(`revived ${path}`) && tree.get(path) === value;
@@ -52,10 +37,8 @@ describe("a script", () => {
       restoredJobs = [...tree].filter(
         ([path, value]) => path.includes("/job-") && round.losses.get(path)?.values.includes(value),
       );
-      isLikeRelease &&= attempt.digest === digest;
       return attempt;
     });
-    expect(attempts.length > 0).toBe(released.length > 0);
   });
 });
 

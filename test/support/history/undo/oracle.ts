@@ -1,5 +1,4 @@
 // Judges what `undo PATH` has made of a scenario.
-import { createHash } from "node:crypto";
 import { parentOf } from "../../../../src/protocol/path.ts";
 import type { runMenagerie } from "../../cli/run-menagerie.ts";
 import { type Losses, QUEUE, Scenario, type Tree } from "./scenario.ts";
@@ -8,8 +7,6 @@ import { type Losses, QUEUE, Scenario, type Tree } from "./scenario.ts";
 export interface Attempt {
   readonly verdict: "right" | "refused" | "wrong";
   readonly faults: readonly string[];
-  /** Identifies the exit code and the tree. */
-  readonly digest: string;
   readonly out: string;
   readonly err: string;
 }
@@ -28,7 +25,7 @@ export interface Round {
 export async function playRounds(
   seed: number,
   run: typeof runMenagerie,
-  undo: (round: Round, position: number) => Promise<Attempt>,
+  undo: (round: Round) => Promise<Attempt>,
 ): Promise<Attempt[]> {
   await using scenario = new Scenario(seed);
   const { asked, isPartial, isRepeated, ticksBetween } = scenario.story;
@@ -43,14 +40,9 @@ export async function playRounds(
       });
       const after = await scenario.tree();
       const faults = faultsOf(code === 0 ? losses : new Map(), before, after, args.includes("--partial"));
-      const digest = createHash("sha256")
-        .update(JSON.stringify([code, ...after]))
-        .digest("hex")
-        .slice(0, 6);
       return {
         verdict: faults.length > 0 ? "wrong" : code === 0 ? "right" : "refused",
         faults,
-        digest,
         out,
         err,
       };
@@ -58,7 +50,7 @@ export async function playRounds(
   });
   const losses = await scenario.play();
   if ([...losses.values()].every(({ isOptional }) => isOptional)) return [];
-  const first = await undo(roundOf(losses), 0);
+  const first = await undo(roundOf(losses));
   if (!isRepeated || first.verdict !== "right") return [first];
   // What has returned must not return again. A job whose name was taken still may.
   const repaired = await scenario.tree();
@@ -66,7 +58,7 @@ export async function playRounds(
   await scenario.goOn(ticksBetween);
   return [
     first,
-    await undo(roundOf(new Map(rest.map(([path, loss]) => [path, { ...loss, isOptional: true }]))), 1),
+    await undo(roundOf(new Map(rest.map(([path, loss]) => [path, { ...loss, isOptional: true }])))),
   ];
 }
 
@@ -96,9 +88,4 @@ export function isWithinLimits({ scenario, losses }: Round, faults: readonly str
     return kind === "missing" && isLikeWork && losses.get(path)!.isFirstAttempt;
   };
   return faults.every(isExcused);
-}
-
-/** The stored form of a seed's attempts, such as `right:1a2b3c refused:4d5e6f`. */
-export function outcomeOf(attempts: readonly Attempt[]): string {
-  return attempts.map(({ verdict, digest }) => `${verdict}:${digest}`).join(" ");
 }

@@ -1,5 +1,5 @@
 // Generates an application with one mistaken deletion. The generator knows who deleted what and why, and shares no rule
-// with the product. Changing what a seed generates outdates the outcomes that record-outcomes.ts has stored.
+// with the product.
 import { type Client, parseAcl } from "../../../../src/client/index.ts";
 import { isCode } from "../../../../src/protocol/is-code.ts";
 import { parentOf } from "../../../../src/protocol/path.ts";

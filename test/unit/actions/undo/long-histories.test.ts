@@ -1,6 +1,6 @@
 // What `undo PATH` makes of more changes than its first search holds. The property test has only short histories.
 import { expect, test } from "vitest";
-import { findDeletions, suggestionFor } from "../../../../src/actions/undo/subtree-deletion.ts";
+import { findDeletions } from "../../../../src/actions/undo/subtree-deletion.ts";
 import type { ChangeLine, HistoryLine, HistoryQuery } from "../../../../src/protocol/history.ts";
 
 type Change = readonly [kind: ChangeLine["kind"], path: string, fields?: object];
@@ -22,10 +22,8 @@ async function choose(...phases: Change[][]) {
       ([kind, path, fields]): ChangeLine => ({ ...shared, zxid: `${++zxid}`, time, ...fields, kind, path }),
     );
   });
-  const queries: HistoryQuery[] = [];
   async function* sendQuery(query: HistoryQuery): AsyncIterable<HistoryLine> {
     const { from = 0, to = zxid, last = zxid, depth, path } = query;
-    queries.push(query);
     const period = lines.slice(Number(from), Number(to));
     const matches = period.filter((line) => depth === -1 || line.path === path);
     yield* matches.slice(-last);
@@ -38,39 +36,24 @@ async function choose(...phases: Change[][]) {
     };
   }
   const search = await findDeletions(sendQuery, "/t");
-  const chosen = search.certain ?? (await suggestionFor(sendQuery, search));
-  return { ...chosen, isCertain: search.certain !== undefined, search, queries };
+  return { ...search.certain, isCertain: search.certain !== undefined, search };
 }
 
 test.each([
   ["before", [WRITES, PARTIAL]],
   ["after", [PARTIAL, WRITES]],
-])("a partial deletion is preferred to an undone one, despite many writes %s it", async (_, phases) => {
-  const { paths } = await choose(CREATION, DELETION, CREATION, ...phases);
-  expect(paths).toEqual(new Set(["/t/29", "/t/28"]));
-});
-
-test("the sampling ends at a majority", async () => {
-  const { queries } = await choose(CREATION, DELETION, CREATION, PARTIAL);
-  expect(queries.filter(({ from, depth }) => from !== undefined && depth === undefined)).toHaveLength(8);
+])("a partial deletion competes with an undone one, despite many writes %s it", async (_, phases) => {
+  const { isCertain, search } = await choose(CREATION, DELETION, CREATION, ...phases);
+  expect([isCertain, [...search.candidates[0]!.paths.keys()]]).toEqual([false, ["/t/29", "/t/28"]]);
 });
 
 test("a deletion that began before the first window is found from its start", async () => {
-  const { from } = await choose(CREATION, [
+  const { search } = await choose(CREATION, [
     ...DELETION.slice(0, 9),
     ...WRITES.slice(0, 19_975),
     ...DELETION.slice(9),
   ]);
-  expect(Number(from)).toBe(CREATION.length);
-});
-
-test("a widened search still passes over the work of a consumer", async () => {
-  const work: Change[] = [
-    ["delete", "/t/1/a"],
-    ["create", "/t/1/b"],
-  ];
-  const { paths } = await choose(CREATION, DELETION, CREATION, PARTIAL, WRITES, work);
-  expect(paths).toEqual(new Set(["/t/29", "/t/28"]));
+  expect(Number(search.ofRoot!.first.zxid)).toBe(CREATION.length + 1);
 });
 
 test("the deletion of the root is certain, however many writes came before it", async () => {
@@ -115,8 +98,8 @@ test.each([
   ["reaped", { session: "0x0", cause: "container" }],
   ["ephemeral", EPHEMERAL],
 ])("the deletion of a root that was %s is not mistaken for an older one", async (_, fields) => {
-  const { from } = await choose(CREATION, DELETION, [["create", "/t"]], [["delete", "/t", fields]]);
-  expect(from).toBe("0x3f");
+  const { search } = await choose(CREATION, DELETION, [["create", "/t"]], [["delete", "/t", fields]]);
+  expect(search.candidates[0]!.first.zxid).toBe("64");
 });
 
 test("a znode that existed only within a txn is no deletion to undo", async () => {

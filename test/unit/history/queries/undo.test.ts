@@ -82,6 +82,7 @@ async function undoStepwise(args: string, afterWrite: (count: number) => unknown
     sendQuery: (query) => sendHistoryQuery(zk, query),
     client,
     prompt: undefined,
+    undoCommand: (words) => `menagerie undo ${words}`,
     console: plainConsole({ out: print, err: print }),
     paint: painter(false, {}),
     isJson: false,
