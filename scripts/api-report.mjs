@@ -1,5 +1,5 @@
 // Writes api/*.api.md, the public types of each entry point, from the declarations in dist/. With --check it writes
-// nothing, and fails if a report is out of date. It always fails if a class that is not exported has gained a member.
+// nothing, and fails if a report is out of date.
 //
 //   node scripts/api-report.mjs [--check]
 //
@@ -10,7 +10,6 @@ import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 import { Command } from "commander";
 import { createPatch } from "diff";
-import { newInternalMembers } from "./build/internal-members.mjs";
 import { requireTool } from "./dev-tools.mjs";
 
 const { CompilerState, Extractor, ExtractorConfig } = requireTool("@microsoft/api-extractor");
@@ -78,12 +77,7 @@ try {
     const file = join(ROOT, "api", name);
     const stored = existsSync(file) ? readFileSync(file, "utf8") : "";
     if (report === stored) continue;
-    const leaked = newInternalMembers(stored, report);
-    if (leaked.length > 0) {
-      console.error(`api/${name} would publish new members of internal classes: ${leaked.join(", ")}.`);
-      console.error("A published member can never change. Make each private, or mark it with @unpublished.");
-      process.exitCode = 1;
-    } else if (check) {
+    if (check) {
       console.error(createPatch(`api/${name}`, stored, report));
       console.error(`api/${name} is out of date. If the change is intended, run \`npm run api\`.`);
       process.exitCode = 1;

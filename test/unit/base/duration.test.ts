@@ -25,7 +25,7 @@ it.each([
     "snapshot.restTime": text,
     slowRequestThresholdMs: text,
   });
-  expect([backup.intervalMs, backup.fullIntervalMs, storage.snapshotRestMs]).toEqual([ms, ms, ms]);
+  expect([backup.intervalMs, backup.fullIntervalMs, storage.snapshotMinIntervalMs]).toEqual([ms, ms, ms]);
   expect([requests.slowRequestThresholdMs, seconds(text) * 1000]).toEqual([ms, ms]);
   expect(keepLimits.parse(text, "property")).toMatchObject({ ok: true, value: { ageMs: ms } });
   expect(parsePointInTime(`${text} ago`, 1e12)).toEqual({ timeMs: 1e12 - ms });
@@ -38,7 +38,7 @@ it("a number without a unit keeps the unit of its option", () => {
     "snapshot.restTime": "2",
     slowRequestThresholdMs: "2",
   });
-  expect([backup.intervalMs, storage.snapshotRestMs]).toEqual([7_200_000, 2]);
+  expect([backup.intervalMs, storage.snapshotMinIntervalMs]).toEqual([7_200_000, 2]);
   expect([requests.slowRequestThresholdMs, seconds("2")]).toEqual([2, 2]);
 });
 

@@ -138,7 +138,6 @@ test("the defaults", () => {
     snapCount: 100_000,
     snapSizeLimitBytes: 4_294_967_296,
     snapshotMinIntervalMs: 60_000,
-    snapshotRestMs: 60_000,
     logSizeLimitBytes: 0,
     preallocateBytes: 67_108_864,
     syncsLog: true,

@@ -645,7 +645,6 @@ test.each([
   (lines, flags, ms) => {
     expect(resolve(`dataDir=/data\nclientPort=1\n${lines}\n`, {}, flags).storage).toMatchObject({
       snapshotMinIntervalMs: ms,
-      snapshotRestMs: ms,
     });
   },
 );
