@@ -1,6 +1,6 @@
 // The same operator on Menagerie and on Apache ZooKeeper. docs/internals/reliability/drills.md is the manual.
 import { inParallel } from "../../src/base/concurrency.ts";
-import { RELEASED_COMMITS } from "../../test/support/release/releases.ts";
+import { LAST_RELEASE } from "../../test/support/release/releases.ts";
 import { proofCommand, seconds, wholeNumber } from "../reports/command.ts";
 import { saveJson, saveText } from "../reports/files.ts";
 import type { Drill } from "./drill.ts";
@@ -69,7 +69,7 @@ async function main(): Promise<number> {
       deadlineMs: 1000 * (options.deadline ?? DEADLINE_SECONDS),
       toleranceMs: 1000 * (options.tolerance ?? TOLERANCE_MS / 1000),
     },
-    options.generate === undefined ? drills.flatMap(({ releases = [] }) => releases) : RELEASED_COMMITS,
+    options.generate === undefined ? drills.flatMap(({ releases = [] }) => releases) : [LAST_RELEASE],
   );
   const seeds = Array.from({ length: options.generate ?? 0 }, (_, index) => options.seed + index);
   if (options.only !== undefined) {

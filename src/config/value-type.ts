@@ -70,7 +70,7 @@ export function integer(unit: string, limits: IntegerLimits = {}): ValueType<num
   };
 }
 
-/** The value of an {@link integerOrAuto} that is `auto`. It is a number, because released programs read such fields. */
+/** The value of an {@link integerOrAuto} that is `auto`. */
 export const AUTOMATIC = -1;
 
 /** A count from 0, or the word `auto`. */

@@ -22,7 +22,7 @@ export interface HistoryQuery {
   readonly dataBytesMax?: number | undefined;
 }
 
-/** Encodes a query as JSON. On the wire, `queryType` has its released name `ask`. */
+/** Encodes a query as JSON. On the wire, `queryType` is called `ask`. */
 export function encodeQuery({ queryType, ...parameters }: HistoryQuery): string {
   return JSON.stringify({ ...parameters, ask: queryType });
 }

@@ -1,5 +1,6 @@
 import { afterAll, expect, test } from "vitest";
 import { bytesWrittenByIoThreads } from "../support/processes/thread-output.ts";
+import { LAST_RELEASE } from "../support/release/releases.ts";
 import { TestCa } from "../support/security/test-ca.ts";
 import { until } from "../support/until.ts";
 import { type Build, EARLIER } from "./support/files.ts";
@@ -66,10 +67,7 @@ test("I/O threads serve a TLS client", async () => {
   expect(JSON.parse(await container.exec("curl -fsS localhost:8080/commands/monitor")).io_threads).toBe(2);
 });
 
-test.each(EARLIER.toReversed())(
-  "a container stops cleanly, and %s can take its volumes back",
-  async (release) => {
-    expect(await container.stop("SIGTERM")).toContain("the server is shutting down");
-    await startAndWrite(release);
-  },
-);
+test("a container stops cleanly, and the last release can take its volumes back", async () => {
+  expect(await container.stop("SIGTERM")).toContain("the server is shutting down");
+  await startAndWrite(LAST_RELEASE);
+});

@@ -21,9 +21,7 @@ it("every page of the manual is listed in an index, or in the README of a folder
   const listed = new Set([...INDEXES, ...INDEXES.flatMap(pagesListedBy)]);
   const pages = readdirSync(docsPath(""), { recursive: true, encoding: "utf8" })
     .map((name) => name.replaceAll("\\", "/"))
-    .filter((name) => name.endsWith(".md"))
-    // These only forward the readers of messages from earlier releases.
-    .filter((name) => !readDocs(name).startsWith("# This page has moved\n"));
+    .filter((name) => name.endsWith(".md"));
   expect(pages.length).toBeGreaterThan(50);
   expect(pages.filter((page) => !listed.has(page))).toEqual([]);
 });

@@ -1,13 +1,11 @@
-import { execFileSync } from "node:child_process";
 import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
-import { REPOSITORY } from "../interop/tools/deployment.ts";
+import { extract } from "../support/release/extract.ts";
+import { LAST_RELEASE } from "../support/release/releases.ts";
 import { CHART, eventually, hostOf, KubeCluster, NODE_VALUES } from "./support/cluster.ts";
 import { NODE_ADDRESS } from "./support/control-plane.ts";
 import { LoadWriter } from "./support/writer.ts";
 
-/** The first release that has a chart. */
-const RELEASED = "b222ed35";
 const PODS = ["zk-0", "zk-1", "zk-2"];
 const SERVERS = PODS.map((_, ordinal) => hostOf("zk", ordinal));
 /** The configuration is valid, but a pod cannot listen on the address of its node. */
@@ -53,9 +51,8 @@ async function rollWithout(pod: string, start: () => Promise<unknown>): Promise<
   expect({ fewest, replaced: replaced(before) }).toEqual({ fewest: 2, replaced: PODS });
 }
 
-test("a release of the earlier chart upgrades while zk-0 is down, and keeps its data and passwords", async () => {
-  const archive = execFileSync("git", ["archive", RELEASED, "deploy/helm"], { cwd: REPOSITORY });
-  execFileSync("tar", ["-x"], { cwd: cluster.directory, input: archive });
+test("the last release's chart upgrades while zk-0 is down, and keeps its data and passwords", async () => {
+  extract(LAST_RELEASE, ["deploy/helm"], cluster.directory);
   await helm("install", "zk", join(cluster.directory, "deploy/helm/menagerie"), "--wait", NODE_VALUES);
   const passwords = () => Promise.all([cluster.secret("zk-auth"), cluster.secret("zk-users")]);
   const before = await passwords();

@@ -5,6 +5,7 @@ import { startTestServer, type TestServer } from "../../src/testing/index.ts";
 import { EXAMPLES } from "../support/repository/examples.ts";
 import { manualPrograms } from "./support/manual-programs.ts";
 import { Project } from "./support/project.ts";
+import { extractReleasedManual } from "./support/released-manual.ts";
 import { run } from "./support/run.ts";
 
 const { nodes, tarball } = inject("place");
@@ -16,6 +17,7 @@ let server: TestServer;
 beforeAll(async () => {
   [project, server] = await Promise.all([Project.create(), startTestServer()]);
   await project.install(tarball);
+  extractReleasedManual(join(project.directory, "released"));
 });
 afterAll(() => Promise.all([project.remove(), server.close()]));
 
@@ -50,20 +52,24 @@ test("the TypeScript programs of the README and the manual compile with the defa
 });
 
 describe.each(Object.entries(nodes))("on the %s Node, twice on one server", (_, node) => {
-  test("every program of the README and the manual runs", async () => {
-    const pages = await manualPrograms(ROOT, "js");
-    for (const [name, program] of await manualPrograms(ROOT, "ts")) {
-      const { code } = await transform(program, { loader: "ts", target: "node20.19" });
-      pages.set(name.replace(/ts$/, "js"), code);
-    }
-    expect(pages.size).toBeGreaterThan(20);
-    for (const [name, program] of pages) {
-      await project.write(`pages/${name}`, program.replaceAll("127.0.0.1:2181", server.connectString));
-    }
-    await project.write("runner.mjs", RUNNER);
-    const output = await run(node, ["runner.mjs", ...pages.keys()], { cwd: project.directory, node });
-    expect(output).toContain("\nall have run\n");
-  });
+  test.each(["today's", "the last release's"])(
+    "every program of %s README and manual runs",
+    async (whose) => {
+      const root = whose === "today's" ? ROOT : join(project.directory, "released");
+      const pages = await manualPrograms(root, "js");
+      for (const [name, program] of await manualPrograms(root, "ts")) {
+        const { code } = await transform(program, { loader: "ts", target: "node20.19" });
+        pages.set(name.replace(/ts$/, "js"), code);
+      }
+      expect(pages.size).toBeGreaterThan(20);
+      for (const [name, program] of pages) {
+        await project.write(`pages/${name}`, program.replaceAll("127.0.0.1:2181", server.connectString));
+      }
+      await project.write("runner.mjs", RUNNER);
+      const output = await run(node, ["runner.mjs", ...pages.keys()], { cwd: project.directory, node });
+      expect(output).toContain("\nall have run\n");
+    },
+  );
 
   test("every example runs with the package", async () => {
     const names = Object.keys(EXAMPLES);

@@ -1,16 +1,13 @@
-import { mkdir, symlink } from "node:fs/promises";
+import { rm, symlink } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, inject, test } from "vitest";
-import { extract } from "../releases/support/released-tests.ts";
-import { RELEASES, recordedLines } from "../support/release/releases.ts";
 import { REPOSITORY } from "../support/repository/root.ts";
 import { manualPrograms } from "./support/manual-programs.ts";
 import { Project } from "./support/project.ts";
+import { extractReleasedManual, MANUAL_FILES } from "./support/released-manual.ts";
 import { run } from "./support/run.ts";
 
 const { tarball, tools } = inject("place");
-/** The manual, and the files that its generated sections show. */
-const MANUAL = ["README.md", "docs", "examples", "test/docs/testing-guide"];
 const compilerOptions = {
   strict: true,
   noEmit: true,
@@ -45,32 +42,27 @@ async function errorsIn(folder: string, home = REPOSITORY): Promise<string[]> {
 /** Compiles the manual in a folder of the project. Its JavaScript counts too, because users paste it into TypeScript. */
 async function errorsInManual(folder: string): Promise<string[]> {
   const root = join(project.directory, folder);
-  const blocks = [...(await manualPrograms(root, "js")), ...(await manualPrograms(root, "ts"))];
-  // The first release also has fragments without imports.
-  const programs = blocks.filter(([, text]) => /^import /m.test(text));
+  const programs = [...(await manualPrograms(root, "js")), ...(await manualPrograms(root, "ts"))];
   expect(programs).not.toEqual([]);
   for (const [name, text] of programs) await project.write(`${folder}/${name.replace(/js$/, "ts")}`, text);
   return errorsIn(folder);
 }
 
 test("the programs of the manual compile as strict TypeScript", async () => {
-  for (const path of MANUAL) await project.copy(join(REPOSITORY, path), `current/${path}`);
+  for (const path of MANUAL_FILES) await project.copy(join(REPOSITORY, path), `current/${path}`);
   expect(await errorsInManual("current")).toEqual([]);
 });
 
-test.each(RELEASES)("the programs of $commit's manual have no new type error", async (release) => {
-  const directory = join(project.directory, release.commit);
-  await mkdir(directory);
-  extract(release.commit, MANUAL, directory);
-  const original = recordedLines(release, "type-errors.txt");
-  const errors = await errorsInManual(release.commit);
-  expect(errors.filter((error) => !original.some((start) => error.startsWith(`${start}:`)))).toEqual([]);
+test("the programs of the last release's manual compile as strict TypeScript", async () => {
+  extractReleasedManual(join(project.directory, "released"));
+  await rm(join(project.directory, "released/test/docs/commands"), { recursive: true });
+  expect(await errorsInManual("released")).toEqual([]);
 });
 
 test.each([
   ["the current TypeScript", REPOSITORY],
   ["TypeScript 5", tools],
-])("released uses of the recipes' types compile with %s", async (_, home) => {
+])("uses of the recipes' types compile with %s", async (_, home) => {
   await project.copy(join(import.meta.dirname, "programs/recipe-types.ts"), "recipes/main.ts");
   expect(await errorsIn("recipes", home)).toEqual([]);
 });

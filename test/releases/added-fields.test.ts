@@ -11,9 +11,10 @@ import * as setAside from "../../src/storage/set-aside/set-aside.ts";
 import { startTestServer } from "../../src/testing/index.ts";
 import { directoryWith } from "../support/cli/directories.ts";
 import { runMenagerie } from "../support/cli/run-menagerie.ts";
+import { extract } from "../support/release/extract.ts";
 import { bundle } from "../support/repository/bundle.ts";
+import { REPOSITORY } from "../support/repository/root.ts";
 import { temporaryDirectory } from "../support/servers/test-server.ts";
-import { extract, ROOT } from "./support/released-tests.ts";
 
 const MODULES = ["client/index", "recipes/index", "storage/set-aside/set-aside"];
 const THRESHOLDS = "dashboard-ui/pages/applications/thresholds.ts";
@@ -74,5 +75,5 @@ it("the dashboard uses the thresholds that a browser has stored", async () => {
   const released = await load(root);
   released.saveThresholds({ waiting: "5m\n/jobs=1h", taken: "/jobs=2h", lastRun: "26h" });
   expect(stored.size).toBe(3);
-  expect((await load(ROOT)).thresholds.value).toEqual(released.thresholds.value);
+  expect((await load(REPOSITORY)).thresholds.value).toEqual(released.thresholds.value);
 });

@@ -20,10 +20,10 @@ import { revokedSerialNumbers } from "../../src/tools/certs/revocation-list.ts";
 import { commitAll, git } from "../support/cli/git-copies.ts";
 import { runMenagerie } from "../support/cli/run-menagerie.ts";
 import { freeBasePort } from "../support/free-port.ts";
+import { extract } from "../support/release/extract.ts";
 import { bundle } from "../support/repository/bundle.ts";
 import { temporaryDirectory } from "../support/servers/test-server.ts";
 import { until } from "../support/until.ts";
-import { extract } from "./support/released-tests.ts";
 
 const HOST = "127.0.0.1";
 const APPLY = ["apply", "--yes", "--settle", "0"];
@@ -37,11 +37,6 @@ const UNIT_UPDATE = [
   `${HOST} (server 1): update without a restart`,
   "  zookeeper.service: - After=network-online.target",
   "  zookeeper.service: + After=network-online.target time-sync.target",
-];
-const UNIT_ROLLBACK = [
-  `${HOST} (server 1): update and restart`,
-  "  zookeeper.service: - After=network-online.target time-sync.target",
-  "  zookeeper.service: + After=network-online.target",
 ];
 
 /** The release's own command and host script write the files. The server runs in this process, and is never restarted. */
@@ -101,39 +96,29 @@ it("the directory and the host's records of 4142a6e0's apply are adopted, even i
   expect([read("files/key"), read(`${HOST}/key`)]).toEqual(["s3cr3t\n", "s3cr3t\n"]);
   expect(read(`${HOST}/zoo.cfg`)).toMatch(/passwordFile.*snapCount=7000/s);
   expect(read(`${HOST}/tls/truststore.pem`)).not.toContain(oldCa);
-  // The earlier release can still use the directory.
-  expect(changesIn((await released(...APPLY, "--dry-run")).stdout)).toEqual(UNIT_ROLLBACK);
 });
 
-it("ae4e6f32 and today's apply each catch up from the change record that the other has left on the host", {
+it("today's apply catches up from the change record that ae4e6f32 has left on the host", {
   timeout: 300_000,
 }, async () => {
   const { path, read, released, apply } = await ensembleOf("ae4e6f32");
-  /** Applies a new file, and then makes the directory a copy that has not seen it. */
-  async function addElsewhere(name: string, run: () => Promise<unknown>): Promise<void> {
-    const seen = read("change.json");
-    writeFileSync(path(name), name);
-    await run();
-    rmSync(path(name));
-    writeFileSync(path("change.json"), seen);
-  }
   await released(...APPLY);
   git(path(), "init");
   commitAll(path());
 
-  await addElsewhere("files/old", () => released(...APPLY));
+  // The directory becomes a copy that has not seen the last change.
+  const seen = read("change.json");
+  writeFileSync(path("files/old"), "files/old");
+  await released(...APPLY);
+  rmSync(path("files/old"));
+  writeFileSync(path("change.json"), seen);
   expect(await apply(1)).toContain("files/old was added");
   await apply(0, "--edits", "keep");
   expect(JSON.parse(read("change.json")).commit).toBe(git(path(), "rev-parse", "HEAD"));
-
-  await addElsewhere("files/new", () => apply(0));
-  expect((await released(...APPLY, "--edits", "keep")).stdout).toContain("files/new was added");
-  for (const name of ["old", "new"])
-    for (const folder of ["files", HOST]) expect(read(`${folder}/${name}`)).toBe(`files/${name}`);
-  expect(changesIn(await apply(0, "--dry-run"))).toEqual(UNIT_UPDATE);
+  for (const folder of ["files", HOST]) expect(read(`${folder}/old`)).toBe("files/old");
 });
 
-it("91945877 and today's apply each extend the other's revocation to an older copy's renewals", {
+it("today's apply extends a revocation of 91945877 to an older copy's renewals", {
   timeout: 300_000,
 }, async () => {
   const { root, path, read, released, apply } = await ensembleOf("91945877");
@@ -147,29 +132,25 @@ it("91945877 and today's apply each extend the other's revocation to an older co
   expect(changesIn(await apply(0, "--dry-run"))).toEqual(UNIT_UPDATE);
 
   const revoked: string[] = [];
-  for (const [name, revoker, other] of [
-    ["app", released, today],
-    ["shop", today, released],
-  ] as const) {
-    await revoker("certs", "client", name);
-    revoked.push(serialNumberOf(name));
-    cpSync(path("certs"), join(root, name), { recursive: true });
-    await revoker("certs", "revoke", name);
-    await revoker(...APPLY);
+  const name = "app";
+  await released("certs", "client", name);
+  revoked.push(serialNumberOf(name));
+  cpSync(path("certs"), join(root, name), { recursive: true });
+  await released("certs", "revoke", name);
+  await released(...APPLY);
 
-    rmSync(path("certs"), { recursive: true });
-    cpSync(join(root, name), path("certs"), { recursive: true });
-    await other("certs", "renew", name);
-    const keyless = serialNumberOf(name);
-    await other("certs", "renew", name);
-    revoked.push(keyless, serialNumberOf(name));
-    // Without its key, as 0.5.0 records it, a renewal is revoked as a precaution and listed in `learnt`.
-    const issued = "certs/authority/issued";
-    writeFileSync(path(issued), read(issued).replace(new RegExp(`^${name} ${keyless} .*\n`, "m"), ""));
-    await other(...APPLY);
-    expect(revokedSerialNumbers(read(`${HOST}/tls/crl.pem`))).toEqual(expect.arrayContaining(revoked));
-    expect(new CaRegister(path("certs/authority")).learnt()).toContain(keyless);
-  }
+  rmSync(path("certs"), { recursive: true });
+  cpSync(join(root, name), path("certs"), { recursive: true });
+  await today("certs", "renew", name);
+  const keyless = serialNumberOf(name);
+  await today("certs", "renew", name);
+  revoked.push(keyless, serialNumberOf(name));
+  // Without its key, as 0.5.0 records it, a renewal is revoked as a precaution and listed in `learnt`.
+  const issued = "certs/authority/issued";
+  writeFileSync(path(issued), read(issued).replace(new RegExp(`^${name} ${keyless} .*\n`, "m"), ""));
+  await today(...APPLY);
+  expect(revokedSerialNumbers(read(`${HOST}/tls/crl.pem`))).toEqual(expect.arrayContaining(revoked));
+  expect(new CaRegister(path("certs/authority")).learnt()).toContain(keyless);
 
   // The plain records alone yield the same list, with its entries for keys.
   const listed = (): string[] => revokedSerialNumbers(read("certs/authority/crl.pem")).sort();

@@ -5,9 +5,9 @@ import { promisify } from "node:util";
 import { expect, it, onTestFinished } from "vitest";
 import { startTestServer } from "../../src/testing/index.ts";
 import { runMenagerie } from "../support/cli/run-menagerie.ts";
+import { extract } from "../support/release/extract.ts";
 import { bundle } from "../support/repository/bundle.ts";
 import { temporaryDirectory } from "../support/servers/test-server.ts";
-import { extract } from "./support/released-tests.ts";
 
 type Command = (...args: string[]) => Promise<string>;
 
@@ -17,7 +17,7 @@ const today: Command = async (...args) => {
   return out + err;
 };
 
-it("ae4e6f32 and today's backup each restore and continue the branches that the other has written", {
+it("today's backup restores and continues the branches that ae4e6f32 has written", {
   timeout: 300_000,
 }, async () => {
   const root = temporaryDirectory("release");
@@ -39,9 +39,9 @@ it("ae4e6f32 and today's backup each restore and continue the branches that the 
     await server.stop();
     return await run("backup", location, "--data-dir", dataDir, ...flags);
   }
-  async function restored(run: Command, ...flags: string[]): Promise<string> {
+  async function restored(...flags: string[]): Promise<string> {
     const dataDir = mkdtempSync(join(root, "restored-"));
-    await run("restore", location, "--data-dir", dataDir, ...flags);
+    await today("restore", location, "--data-dir", dataDir, ...flags);
     await using server = await startTestServer({ storage: "disk", dataDir });
     const zk = await server.connect();
     return (await zk.children("/")).children.toSorted().join(" ");
@@ -52,18 +52,15 @@ it("ae4e6f32 and today's backup each restore and continue the branches that the 
   await createAndBackUp(released, original, "/b");
   const output = await createAndBackUp(released, clone, "/x", "--full");
   const branch = /is in the branch (\w{8})/.exec(output)![1]!;
-  await expect(restored(today)).rejects.toThrow("Choose one with --branch");
-  expect(await restored(today, "--branch", "main")).toBe("a b zookeeper");
-  expect(await restored(today, "--branch", branch)).toBe("a x zookeeper");
+  await expect(restored()).rejects.toThrow("Choose one with --branch");
+  expect(await restored("--branch", "main")).toBe("a b zookeeper");
+  expect(await restored("--branch", branch)).toBe("a x zookeeper");
 
   const before = readdirSync(location);
   await createAndBackUp(today, original, "/c");
   await createAndBackUp(today, clone, "/y", "--full", "--keep", "1");
   // The clone has deleted its own first backup, and none of the original's.
   expect(before.filter((name) => !readdirSync(location).includes(name))).toHaveLength(1);
-  expect(await restored(released, "--branch", "main")).toBe("a b c zookeeper");
-  expect(await restored(released, "--branch", branch)).toBe("a x y zookeeper");
-
-  await createAndBackUp(released, clone, "/z");
-  expect(await restored(today, "--branch", branch)).toBe("a x y z zookeeper");
+  expect(await restored("--branch", "main")).toBe("a b c zookeeper");
+  expect(await restored("--branch", branch)).toBe("a x y zookeeper");
 });

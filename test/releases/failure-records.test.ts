@@ -21,13 +21,13 @@ import * as plans from "../../src/tools/apply/directory/saved-plan.ts";
 import { hostScript } from "../../src/tools/apply/script/host-script.ts";
 import { directoryWith } from "../support/cli/directories.ts";
 import { runMenagerie } from "../support/cli/run-menagerie.ts";
+import { extract } from "../support/release/extract.ts";
 import { RELEASES, recordedLines } from "../support/release/releases.ts";
 import { listing, menagerie, OWNER, SETTINGS } from "../support/release/stored-data.ts";
 import { bundle } from "../support/repository/bundle.ts";
 import { temporaryDirectory } from "../support/servers/test-server.ts";
 import { inFullTier } from "../support/suites/tiers.ts";
 import { until } from "../support/until.ts";
-import { extract } from "./support/released-tests.ts";
 
 const RELEASE = RELEASES.find(({ commit }) => commit === "5f255831")!;
 const MODULES = [
@@ -90,7 +90,7 @@ it("a full backup that has only replaced a long series does not count towards --
   expect(await partsIn(location)).toEqual(before);
 });
 
-it("the next backup repeats the time of a gap, and the release verifies it", async () => {
+it("the next backup repeats the time of a gap", async () => {
   const [original, dataDir, location] = [directoryWith(), directoryWith(), directoryWith()];
   await grow(original, "/a");
   await released("backup", location, "--data-dir", original);
@@ -102,7 +102,7 @@ it("the next backup repeats the time of a gap, and the release verifies it", asy
   await grow(dataDir, "/c");
   await today("backup", location, "--data-dir", dataDir, "--full");
   expect((await partsIn(location)).at(-1)).toMatchObject({ lastGapMs });
-  await released("backup", "verify", location);
+  await today("backup", "verify", location);
 });
 
 it("a snapshot that was restored without its sessions opens in its later epoch", async () => {
@@ -203,31 +203,23 @@ it("the notice of a partition's handler that has returned is shown", async () =>
 });
 
 // A quarantine needs eight seconds of failures.
-it.each(inFullTier("released", "current"))(
-  "the %s planner quarantines a failing worker of the other release",
-  async (planner) => {
+it.each(inFullTier("today's worker"))(
+  "the quarantine that the release's planner stores stops %s",
+  async () => {
     await using server = await release.startTestServer();
     await using newer = await connect(server.connectString);
-    const older = await server.connect();
-    const starts = [
-      (options: recipes.PartitionWorkerOptions) =>
-        new release.PartitionWorker(older, "/feeds", options).start(),
-      (options: recipes.PartitionWorkerOptions) =>
-        new recipes.PartitionWorker(newer, "/feeds", options).start(),
-    ];
-    const [startPlanner, startOther] = planner === "released" ? starts : starts.toReversed();
     const partitions = ["a", "b"];
     const warnings: unknown[] = [];
-    await using healthy = await startPlanner!({
+    await using healthy = await new release.PartitionWorker(await server.connect(), "/feeds", {
       partitions,
       handler: (_, { signal }) => once(signal, "abort"),
-    });
-    await using _broken = await startOther!({
+    }).start();
+    await using _broken = await new recipes.PartitionWorker(newer, "/feeds", {
       partitions,
       handler: fail,
       onError() {},
       onWarning: (warning) => warnings.push(warning),
-    });
+    }).start();
     await until(
       "the worker learns of its quarantine",
       () => warnings.join().includes("keep failing"),

@@ -1,4 +1,5 @@
-// During a rolling deployment, a release's recipes and today's work on the same znodes and files.
+// Today's recipes continue with the znodes and files of each release. During a rolling deployment, they also work
+// beside those of the last release.
 import { once } from "node:events";
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -6,11 +7,11 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vites
 import * as client from "../../src/client/index.ts";
 import * as recipes from "../../src/recipes/index.ts";
 import { startTestServer } from "../../src/testing/index.ts";
-import { releasedSince } from "../support/release/releases.ts";
+import { extract } from "../support/release/extract.ts";
+import { LAST_RELEASE, releasedSince } from "../support/release/releases.ts";
 import { bundle } from "../support/repository/bundle.ts";
 import { temporaryDirectory } from "../support/servers/test-server.ts";
 import { until } from "../support/until.ts";
-import { extract } from "./support/released-tests.ts";
 
 const DEADLINE_MS = 40_000;
 const today = { ...client, ...recipes };
@@ -40,6 +41,58 @@ describe.each(releasedSince("91945877"))("%s", (commit) => {
     });
     return { server, older, newer };
   }
+
+  it("today's ScheduledJob honours the claim that it has stored", async () => {
+    const { older, newer } = await twoClients();
+    const dueMs = Date.now() - 10_000;
+    await using released = new release.ScheduledJob(older, "/job");
+    await expect(released.run(dueMs, () => Promise.reject(new Error("out of paper")))).rejects.toThrow(
+      "paper",
+    );
+    await using job = new today.ScheduledJob(newer, "/job");
+    expect(await job.run(dueMs, () => "again")).toEqual({ hasRun: false, reason: "claimed" });
+    expect(await job.lastRun()).toMatchObject({ outcome: "failed" });
+  });
+
+  it("today's PartitionWorker takes over the partitions that it has stored", async () => {
+    const { older, newer } = await twoClients();
+    const options = {
+      partitions: ["a", "b"],
+      handler: (_: string, { signal }: { signal: AbortSignal }) => signal.aborted || once(signal, "abort"),
+    };
+    for (const start of [
+      () => new release.PartitionWorker(older, "/feeds", options).start(),
+      () => new today.PartitionWorker(newer, "/feeds", options).start(),
+    ]) {
+      await using worker = await start();
+      await until("the worker owns both", () => worker.owned.length === 2, DEADLINE_MS);
+      expect(worker.owned.toSorted()).toEqual(["a", "b"]);
+    }
+  });
+
+  it("today's ServiceDiscovery starts during an outage from the file that it has written", async () => {
+    const { server, older } = await twoClients();
+    const cacheFile = join(root, "services.json");
+    const written = await new release.ServiceDiscovery(older, "/services", { cacheFile }).start();
+    await written.register({ name: "dépôt", address: "10.0.0.7", port: 80, payload: { zone: "数据" } });
+    await until("the instance is listed", () => written.instances("dépôt").length === 1, DEADLINE_MS);
+    const instances = written.instances("dépôt");
+    await until(
+      "the file has it",
+      () => existsSync(cacheFile) && readFileSync(cacheFile, "utf8").includes("10.0.0.7"),
+      DEADLINE_MS,
+    );
+    await server.stop();
+    await using reader = today.connectLazily(server.connectString);
+    const read = new today.ServiceDiscovery(reader, "/services", { cacheFile, onError: () => {} });
+    await read.start();
+    expect(read.instanceSource).toBe("file");
+    expect(read.instances("dépôt")).toEqual(instances);
+    await server.start();
+    await Promise.all([read.close(), written.close()]);
+  });
+
+  if (commit !== LAST_RELEASE) return;
 
   it("its and today's ScheduledJob each honour the other's claims, also after a failed run", async () => {
     const { older, newer } = await twoClients();
@@ -78,27 +131,5 @@ describe.each(releasedSince("91945877"))("%s", (commit) => {
     await until("today's planner has divided them", () => shares(second, third) === "2,2", DEADLINE_MS);
     await Promise.all([second.close(), third.close()]);
     expect(overlaps).toEqual([]);
-  });
-
-  it("today's ServiceDiscovery starts during an outage from the file that it has written", async () => {
-    const { server, older } = await twoClients();
-    const cacheFile = join(root, "services.json");
-    const written = await new release.ServiceDiscovery(older, "/services", { cacheFile }).start();
-    await written.register({ name: "dépôt", address: "10.0.0.7", port: 80, payload: { zone: "数据" } });
-    await until("the instance is listed", () => written.instances("dépôt").length === 1, DEADLINE_MS);
-    const instances = written.instances("dépôt");
-    await until(
-      "the file has it",
-      () => existsSync(cacheFile) && readFileSync(cacheFile, "utf8").includes("10.0.0.7"),
-      DEADLINE_MS,
-    );
-    await server.stop();
-    await using reader = today.connectLazily(server.connectString);
-    const read = new today.ServiceDiscovery(reader, "/services", { cacheFile, onError: () => {} });
-    await read.start();
-    expect(read.instanceSource).toBe("file");
-    expect(read.instances("dépôt")).toEqual(instances);
-    await server.start();
-    await Promise.all([read.close(), written.close()]);
   });
 });

@@ -6,9 +6,9 @@ import { startTestServer } from "../../src/testing/index.ts";
 import { startBrokenShop } from "../support/applications.ts";
 import { directoryWith } from "../support/cli/directories.ts";
 import { runMenagerie } from "../support/cli/run-menagerie.ts";
+import { extract } from "../support/release/extract.ts";
 import { releasedSince } from "../support/release/releases.ts";
 import { bundle } from "../support/repository/bundle.ts";
-import { extract } from "./support/released-tests.ts";
 
 it.each(releasedSince("5f255831"))(
   "today's gauge file continues every series of the one from %s",

@@ -6,12 +6,12 @@ import { loadConfig } from "../../src/config/load.ts";
 import { SILENT_LOG, startServer } from "../../src/server/start-server.ts";
 import { runMenagerie } from "../support/cli/run-menagerie.ts";
 import { freeBasePort } from "../support/free-port.ts";
+import { extract } from "../support/release/extract.ts";
 import { RELEASES } from "../support/release/releases.ts";
 import { bundle } from "../support/repository/bundle.ts";
 import { firstFailure } from "../support/security/secure-server.ts";
 import { temporaryDirectory } from "../support/servers/test-server.ts";
 import { until } from "../support/until.ts";
-import { extract } from "./support/released-tests.ts";
 
 // The release's own code writes the folders, because a recording would hold private keys and expiring certificates.
 it.each(RELEASES.filter(({ hasFeatureFiles }) => hasFeatureFiles))(

@@ -4,8 +4,9 @@ import { join } from "node:path";
 import { expect, it } from "vitest";
 import { parse } from "yaml";
 import { directoryWith } from "../support/cli/directories.ts";
+import { extract } from "../support/release/extract.ts";
+import { REPOSITORY } from "../support/repository/root.ts";
 import { pod, SCRIPTS } from "../support/servers/chart-pod.ts";
-import { extract, ROOT } from "./support/released-tests.ts";
 
 const COMPOSE = "deploy/compose.yaml";
 
@@ -65,16 +66,16 @@ it("each service of Compose gets the volumes and the id that it had", () => {
   });
   const released = storageOf(projectIn(releasedFiles()));
   expect(released.services.flatMap(({ mounts }) => mounts)).toHaveLength(6);
-  expect(storageOf(projectIn(ROOT))).toEqual(released);
+  expect(storageOf(projectIn(REPOSITORY))).toEqual(released);
 });
 
 it("each service of Compose keeps its ports, on the host and for the other services", () => {
   const portsOf = ({ services }: Project) => Object.values(services).map(({ ports }) => ports);
-  expect(portsOf(projectIn(ROOT))).toEqual(portsOf(projectIn(releasedFiles())));
+  expect(portsOf(projectIn(REPOSITORY))).toEqual(portsOf(projectIn(releasedFiles())));
 });
 
 it("each service of Compose reports the port under which the host reaches its AdminServer", () => {
-  for (const { environment, ports } of Object.values(projectIn(ROOT).services)) {
+  for (const { environment, ports } of Object.values(projectIn(REPOSITORY).services)) {
     const reported = /admin\.publishedPort=(\d+)/.exec(environment.SERVER_JVMFLAGS ?? "")?.[1] ?? 8080;
     expect(ports).toContain(`127.0.0.1:${reported}:8080`);
   }

@@ -1,4 +1,4 @@
-import { RELEASED_COMMITS } from "../../../test/support/release/releases.ts";
+import { LAST_RELEASE } from "../../../test/support/release/releases.ts";
 import { SeededRandom } from "../../differential/seeded-random.ts";
 import type { DrillSetup } from "../drill.ts";
 import { BASELINE } from "../products.ts";
@@ -7,7 +7,7 @@ import type { DrillPlan, PlannedStep } from "./plan.ts";
 
 const EPISODES = 3;
 const DAY_SECONDS = 86_400;
-const OTHER_PRODUCTS = [BASELINE, ...RELEASED_COMMITS];
+const OTHER_PRODUCTS = [BASELINE, LAST_RELEASE];
 
 /** A sequence of episodes, each of which an operator or a machine could cause. The same seed gives the same plan. */
 export function generatePlan(seed: number): DrillPlan {

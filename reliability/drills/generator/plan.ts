@@ -1,4 +1,4 @@
-import { RELEASED_COMMITS } from "../../../test/support/release/releases.ts";
+import { LAST_RELEASE } from "../../../test/support/release/releases.ts";
 import type { Drill, DrillSetup } from "../drill.ts";
 import type { Operator } from "../operator.ts";
 import { foreignFiles } from "../site/foreign-files.ts";
@@ -43,7 +43,7 @@ export function drillOf({ name, setup, steps }: DrillPlan): Drill {
 
 /** The source of a file for named/ that does the same as {@link drillOf}. */
 export function sourceOf(plan: DrillPlan): string {
-  const releases = RELEASED_COMMITS.filter((commit) => JSON.stringify(plan).includes(`"${commit}"`));
+  const releases = JSON.stringify(plan).includes(`"${LAST_RELEASE}"`) ? [LAST_RELEASE] : [];
   const fields = {
     name: plan.name,
     summary: SUMMARY,

@@ -2,7 +2,7 @@
 import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
-import { RELEASED_COMMITS } from "../../../test/support/release/releases.ts";
+import { LAST_RELEASE } from "../../../test/support/release/releases.ts";
 import type { Drill } from "../drill.ts";
 import type { Operator } from "../operator.ts";
 import { must } from "../procedures.ts";
@@ -105,15 +105,14 @@ export const DRILLS: readonly Drill[] = [
       });
     },
   },
-  ...RELEASED_COMMITS.map(
-    (commit): Drill => ({
-      name: `upgrade-from-${commit}`,
-      summary: `An ensemble is upgraded from ${commit} one member at a time, rolled back, and upgraded again.`,
-      product: commit,
-      releases: [commit],
-      async run(op) {
-        for (const product of ["subject", commit, "subject"]) await rollTo(op, product);
-      },
-    }),
-  ),
+  {
+    name: "upgrade",
+    summary:
+      "An ensemble is upgraded from the last release one member at a time, rolled back, and upgraded again.",
+    product: LAST_RELEASE,
+    releases: [LAST_RELEASE],
+    async run(op) {
+      for (const product of ["subject", LAST_RELEASE, "subject"]) await rollTo(op, product);
+    },
+  },
 ];

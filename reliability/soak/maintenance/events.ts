@@ -1,6 +1,6 @@
 import { readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { RELEASED_COMMITS } from "../../../test/support/release/releases.ts";
+import { LAST_RELEASE } from "../../../test/support/release/releases.ts";
 import type { ServerProcess } from "../../../test/support/servers/server-process.ts";
 import { BASELINE, buildProduct, type DrilledProduct, productOf } from "../../drills/products.ts";
 import type { Installation } from "../installation.ts";
@@ -18,20 +18,13 @@ const CANDIDATE: DrilledProduct = { kind: "menagerie" };
 
 /** Returns the previous release. Its first build needs the network. */
 export function previousRelease(): DrilledProduct {
-  const commit = RELEASED_COMMITS.at(-1)!;
-  buildProduct(commit);
-  return productOf(commit);
+  buildProduct(LAST_RELEASE);
+  return productOf(LAST_RELEASE);
 }
 
 async function upgrade(operator: Operator): Promise<Losses> {
-  const members = await operator.leaderLast();
-  // The previous release sends its followers snapshots, and takes no backup afterwards.
-  const followers = members.slice(0, -1);
-  operator.installation.use(CANDIDATE);
-  for (const member of followers) await operator.restart(member);
-  await operator.backUp();
-  await operator.restart(members.at(-1)!);
-  return { withoutHistory: followers };
+  await operator.rollTo(CANDIDATE);
+  return {};
 }
 
 /** The events of an installation that begins with Apache, in their order. */
@@ -52,8 +45,8 @@ export const MIGRATION_EVENTS: Readonly<Record<string, Event>> = {
 export const EVENTS: Readonly<Record<string, Event>> = {
   upgrade,
   async rollback(operator) {
-    // Only the member that restarts last has a leader of the previous release.
-    return { withoutHistory: (await operator.rollTo(previousRelease())).slice(-1) };
+    await operator.rollTo(previousRelease());
+    return {};
   },
   "second-upgrade": upgrade,
   async transfer(operator) {

@@ -29,7 +29,7 @@ export function reportOf(
   const fails = isIncomplete && !options.ignore.includes("server-unreachable");
   const exitCode = fails ? EXIT_CODES.error : exitCodeOf(ofTarget ?? findings);
   if (options.json) {
-    // Scripts read the fix under its released name.
+    // The JSON output calls the fix `remedy`.
     const listed = shown.map(({ fix, ...finding }) => ({ ...finding, remedy: fix }));
     return { text: `${JSON.stringify({ target, exitCode, findings: listed, gaps })}\n`, exitCode };
   }

@@ -1,7 +1,8 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { EXCEPTIONS } from "./exceptions.ts";
+import { EXCEPTIONS, type Exception } from "./exceptions.ts";
 import { type Step, stepsOf, withoutComment } from "./page-steps.ts";
+import { PREREQUISITES } from "./prerequisites.ts";
 
 const ROOT = join(import.meta.dirname, "../../..");
 
@@ -17,34 +18,46 @@ const SLOW = new Set([
   "docs/internals/simulation.md",
 ]);
 
-/** The README and the manual, relative to the repository root. */
-export const PAGES: readonly string[] = [
-  "README.md",
-  ...(readdirSync(join(ROOT, "docs"), { recursive: true }) as string[])
-    .filter((name) => name.endsWith(".md"))
-    .map((name) => `docs/${name.replaceAll("\\", "/")}`)
-    .sort(),
-];
+/** The pages of a checkout, with what their commands need in a test. */
+export interface Manual {
+  readonly root: string;
+  readonly exceptions: readonly Exception[];
+  readonly prerequisites: typeof PREREQUISITES;
+}
 
-export function readPage(page: string): string {
-  return readFileSync(join(ROOT, page), "utf8");
+export const MANUAL: Manual = { root: ROOT, exceptions: EXCEPTIONS, prerequisites: PREREQUISITES };
+
+/** The README and the manual, relative to the root of their checkout. */
+export function pagesIn(root: string): string[] {
+  const names = readdirSync(join(root, "docs"), { recursive: true, encoding: "utf8" });
+  const pages = names
+    .filter((name) => name.endsWith(".md"))
+    .map((name) => `docs/${name.replaceAll("\\", "/")}`);
+  return ["README.md", ...pages.sort()];
+}
+
+export const PAGES: readonly string[] = pagesIn(ROOT);
+
+export function readPage(page: string, root = ROOT): string {
+  return readFileSync(join(root, page), "utf8");
 }
 
 /** The pages that have commands. */
-export function pagesWithCommands(which: "quick" | "all"): readonly string[] {
-  return PAGES.filter((page) => which === "all" || !SLOW.has(page)).filter((page) =>
-    stepsOf(readPage(page)).some(({ kind }) => kind === "command"),
-  );
+export function pagesWithCommands(which: "quick" | "all", root = ROOT): readonly string[] {
+  return pagesIn(root)
+    .filter((page) => which === "all" || !SLOW.has(page))
+    .filter((page) => stepsOf(readPage(page, root)).some(({ kind }) => kind === "command"));
 }
 
-/** The steps of a page, with the exceptions applied. */
-export function stepsToRun(page: string): Step[] {
-  return stepsOf(readPage(page)).flatMap((step): Step[] => {
+/** The steps of a page after those of its prerequisites, with the exceptions applied. */
+export function stepsToRun(page: string, { root, exceptions, prerequisites }: Manual): Step[] {
+  const steps = stepsOf(readPage(page, root)).flatMap((step): Step[] => {
     if (step.kind === "file") return [step];
-    const exception = EXCEPTIONS.find(
+    const exception = exceptions.find(
       (row) => row.page === page && row.command === withoutComment(step.command),
     );
     if (exception === undefined) return [step];
     return exception.instead === undefined ? [] : [{ ...step, command: exception.instead }];
   });
+  return [...stepsOf(prerequisites[page]?.text ?? ""), ...steps];
 }

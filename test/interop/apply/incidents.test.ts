@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { extract } from "../../releases/support/released-tests.ts";
+import { extract } from "../../support/release/extract.ts";
 import { bundle } from "../../support/repository/bundle.ts";
 import { BACKUPS, Site } from "./site.ts";
 

@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test } from "vitest";
 import { connect, type TlsOptions } from "../../../src/client/index.ts";
 import { PageRunner } from "../../docs/commands/page-runner.ts";
-import { stepsToRun } from "../../docs/commands/pages.ts";
+import { MANUAL, stepsToRun } from "../../docs/commands/pages.ts";
 
 /** Keeps a session writing. The returned function stops it, and checks that it has lost nothing. */
 async function keepWriting(servers: string, path: string, tls?: TlsOptions): Promise<() => Promise<void>> {
@@ -37,7 +37,7 @@ async function keepWriting(servers: string, path: string, tls?: TlsOptions): Pro
 
 test("docs/guides/security.md secures an open ensemble without losing a session or a write", async () => {
   await using runner = await PageRunner.create({}, process.execPath);
-  const all = stepsToRun("docs/guides/security.md");
+  const all = stepsToRun("docs/guides/security.md", { ...MANUAL, prerequisites: {} });
   // The TLS procedure begins with its configuration file. The commands before it are for another server.
   const steps = all.slice(all.findIndex((step) => step.kind === "file"));
   const followUpTo = (text: string) => {

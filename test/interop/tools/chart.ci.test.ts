@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { parse, parseAllDocuments } from "yaml";
-import { extract } from "../../releases/support/released-tests.ts";
+import { extract } from "../../support/release/extract.ts";
 import { REPOSITORY, validate } from "./deployment.ts";
 
 const CHART_PATH = "deploy/helm/menagerie";

@@ -1,9 +1,8 @@
-// Records a release's surface and data directories. See test/golden/vectors/releases/README.md.
+// Records a release's data directories. See test/golden/vectors/releases/README.md.
 import { cpSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { startTestEnsemble, startTestServer } from "../../../src/testing/index.ts";
 import { fill, listing, OWNER, SETTINGS } from "./stored-data.ts";
-import { SURFACE } from "./surface.ts";
 
 const target = process.argv[2]!;
 
@@ -41,7 +40,6 @@ async function recordEnsemble(): Promise<void> {
 }
 
 mkdirSync(target);
-for (const [name, facts] of Object.entries(SURFACE)) save(name, (await facts()).sort());
 await recordServer("plain", {});
 for (const method of ["gz", "snappy"]) await recordServer(method, { "snapshot.compression.method": method });
 await recordEnsemble();

@@ -23,7 +23,7 @@ export interface Release {
 
 const recording = (name: string): string => join(import.meta.dirname, "../../golden/vectors/releases", name);
 
-/** The commits whose programs and data must keep working, oldest first. */
+/** The commits whose stored data must open, oldest first. */
 export const RELEASES: readonly Release[] = [
   { commit: "89656238", recording: recording("0.1.0"), hasOperatorFiles: false },
   { commit: "1b53b295", recording: recording("1b53b295"), hasOperatorFiles: true },
@@ -45,7 +45,7 @@ export const RELEASES: readonly Release[] = [
     hasRecipeFiles: true,
     hasRevocationLists: true,
   },
-  ...["4142a6e0", "ae4e6f32", "91945877", "5f255831", "6aa2a61d", "d8d3ecb3"].map((commit) => ({
+  ...["4142a6e0", "ae4e6f32", "91945877", "5f255831", "6aa2a61d", "d8d3ecb3", "a4340e95f"].map((commit) => ({
     commit,
     recording: recording(commit),
     hasOperatorFiles: true,
@@ -59,6 +59,9 @@ export const RELEASES: readonly Release[] = [
 ];
 
 export const RELEASED_COMMITS: readonly string[] = RELEASES.map(({ commit }) => commit);
+
+/** The release whose documented programs keep working, and from which a rolling upgrade works. */
+export const LAST_RELEASE: string = RELEASED_COMMITS.at(-1)!;
 
 /** This released commit and all later ones. */
 export function releasedSince(commit: string): readonly string[] {

@@ -69,14 +69,3 @@ export function rule(servers: string, line: string): Promise<string> {
     MENAGERIE_AUTH: `ann:${PASSWORD}`,
   });
 }
-
-/** Like {@link menagerie}, for any exit code. */
-export function runMenagerieProcess(
-  args: readonly string[],
-): Promise<{ code: unknown; out: string; err: string }> {
-  return new Promise((done) =>
-    execFile(process.execPath, ["dist/bin/menagerie.js", ...args], (error, out, err) =>
-      done({ code: error?.code ?? 0, out, err }),
-    ),
-  );
-}

@@ -152,7 +152,7 @@ describe("the generator", () => {
   test("shrinks a plan to what its failure needs, and prints that as a drill", async () => {
     const plan: DrillPlan = {
       name: "example",
-      setup: { voters: 5, observers: 1, product: "1b53b295" },
+      setup: { voters: 5, observers: 1, product: "a4340e95f" },
       steps: [
         ["write"],
         ["kill", [1, 2]],
@@ -165,9 +165,9 @@ describe("the generator", () => {
     const fails = async ({ setup, steps }: DrillPlan) =>
       setup.product !== undefined && /kill.*emptyDirectory/.test(steps.join());
     const smallest = await shrinkPlan(plan, fails);
-    expect(smallest.setup).toEqual({ product: "1b53b295" });
+    expect(smallest.setup).toEqual({ product: "a4340e95f" });
     expect(sourceOf(smallest).match(/await .*|releases.*/g)).toEqual([
-      'releases: ["1b53b295"],',
+      'releases: ["a4340e95f"],',
       "await act.kill(op, [1, 2]);",
       "await act.emptyDirectory(op, [2]);",
       "await op.start();",
