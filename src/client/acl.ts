@@ -1,4 +1,5 @@
 import {
+  checkNoSurplus,
   integer,
   nonEmptyString,
   type OptionsOf,
@@ -104,6 +105,7 @@ const secret: Schema<string> = string.secret();
  * @throws {@link MisuseError} if `user` is empty or contains a colon
  */
 export function digestAcl(user: string, password: string, options?: DigestAclOptions): ACL[] {
+  checkNoSurplus("digestAcl", arguments, 3);
   nonEmptyString.check(user, "digestAcl", "user");
   secret.check(password, "digestAcl", "password");
   if (user.includes(":")) throw new MisuseError("digestAcl: user must not contain a colon");

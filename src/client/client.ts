@@ -1,3 +1,4 @@
+import { checkNoSurplus, rejectSurplus } from "../base/arguments/index.ts";
 import { shareIdentity } from "../base/share-identity.ts";
 import { znodePath } from "../protocol/argument-schemas.ts";
 import type { ChangeEvent } from "../protocol/feed.ts";
@@ -83,6 +84,7 @@ export class Client extends ZnodeMethods implements AsyncDisposable {
    * ```
    */
   async watch(path: string, options: WatchOptions): Promise<Watch> {
+    checkNoSurplus("watch", arguments, 2);
     return this.#watches.add(path, options);
   }
 
@@ -98,6 +100,7 @@ export class Client extends ZnodeMethods implements AsyncDisposable {
    * ```
    */
   changes(path: string, options?: ChangesOptions): AsyncIterableIterator<ChangeEvent> {
+    checkNoSurplus("changes", arguments, 2);
     znodePath.check(path, "changes", "path");
     const { from, recursive, signal } = CHANGES.read(options, "changes");
     return this.#shared.feeds.follow(
@@ -128,12 +131,12 @@ export class Client extends ZnodeMethods implements AsyncDisposable {
    * @throws KeeperError NOWATCHER if there is no such watch
    */
   removeWatches(path: string, kind: WatchKind = "any", options?: CallOptions): Promise<void> {
-    return this.#watches.remove(path, kind, options);
+    return rejectSurplus("removeWatches", arguments, 3) ?? this.#watches.remove(path, kind, options);
   }
 
   /** Resolves with true if this connection has a watch of the given kind on the path, according to the server. */
   checkWatches(path: string, kind: WatchKind = "any", options?: CallOptions): Promise<boolean> {
-    return this.#watches.check(path, kind, options);
+    return rejectSurplus("checkWatches", arguments, 3) ?? this.#watches.check(path, kind, options);
   }
 
   /**
@@ -144,6 +147,7 @@ export class Client extends ZnodeMethods implements AsyncDisposable {
    * are invalid. On a view, it only closes the view's persistent watches.
    */
   async close(options?: CloseOptions): Promise<void> {
+    checkNoSurplus("close", arguments, 1);
     const { session } = CLOSE.validate(options, "close");
     if (this.#isView) this.#watches.endOwn();
     else await this.#shared.close(session === "keep");

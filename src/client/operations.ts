@@ -1,4 +1,5 @@
 import {
+  checkNoSurplus,
   type Fields,
   type Issue,
   listOf,
@@ -99,31 +100,39 @@ export type ReadOp = GetOp | ChildrenOp;
 
 /** Builders for the operations of `multi` and `multiRead`. Paths and data are validated by those calls. */
 export const op = {
-  create: (path: string, options: CreateOpOptions = {}): CreateOp => ({
-    type: "create",
-    path,
-    ...CREATE_OPTIONS.pick(options, "op.create"),
-  }),
-  set: (path: string, data: Data, options: VersionOpOptions = {}): SetOp => ({
-    type: "set",
-    path,
-    data,
-    ...VERSION_OPTIONS.pick(options, "op.set"),
-  }),
-  delete: (path: string, options: VersionOpOptions = {}): DeleteOp => ({
-    type: "delete",
-    path,
-    ...VERSION_OPTIONS.pick(options, "op.delete"),
-  }),
+  create(path: string, options: CreateOpOptions = {}): CreateOp {
+    checkNoSurplus("op.create", arguments, 2);
+    return { type: "create", path, ...CREATE_OPTIONS.pick(options, "op.create") };
+  },
+  set(path: string, data: Data, options: VersionOpOptions = {}): SetOp {
+    checkNoSurplus("op.set", arguments, 3);
+    return { type: "set", path, data, ...VERSION_OPTIONS.pick(options, "op.set") };
+  },
+  delete(path: string, options: VersionOpOptions = {}): DeleteOp {
+    checkNoSurplus("op.delete", arguments, 2);
+    return { type: "delete", path, ...VERSION_OPTIONS.pick(options, "op.delete") };
+  },
   /** Fails the multi unless the znode exists and, where one is given, has this version. */
-  check: (path: string, options: VersionOpOptions = {}): CheckOp => ({
-    type: "check",
-    path,
-    ...VERSION_OPTIONS.pick(options, "op.check"),
-  }),
-  get: (path: string): GetOp => ({ type: "get", path }),
-  children: (path: string): ChildrenOp => ({ type: "children", path }),
+  check(path: string, options: VersionOpOptions = {}): CheckOp {
+    checkNoSurplus("op.check", arguments, 2);
+    return { type: "check", path, ...VERSION_OPTIONS.pick(options, "op.check") };
+  },
+  get(path: string): GetOp {
+    checkNoReadOptions("op.get", arguments[1]);
+    return { type: "get", path };
+  },
+  children(path: string): ChildrenOp {
+    checkNoReadOptions("op.children", arguments[1]);
+    return { type: "children", path };
+  },
 } as const;
+
+const NO_OPTIONS = options({});
+
+/** A multiRead cannot set a watch. A number is the index that `paths.map(op.get)` passes. */
+function checkNoReadOptions(call: string, second: unknown): void {
+  if (typeof second !== "number") NO_OPTIONS.validate(second, call);
+}
 
 const WRITE_KINDS = { create: CREATE, set: SET, delete: DELETE, check: CHECK } as const;
 
@@ -137,11 +146,6 @@ export const READS: Schema<readonly ReadOp[]> = operations(
   "made with op.get or op.children",
   { types: ["create", "set", "delete", "check"], home: "multi" },
 );
-
-/** Returns a valid operation as `op` builds it. One that was written by hand may have other libraries' option names. */
-export function normalized(operation: WriteOp): WriteOp {
-  return WRITE_KINDS[operation.type].validate(operation, "multi") as WriteOp;
-}
 
 function operations<T>(
   descriptions: Readonly<Record<string, Options<Fields>>>,

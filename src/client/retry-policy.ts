@@ -113,10 +113,5 @@ export class RetryPolicy {
 
 function policyOf(retry: CallOptions["retry"]): RetryOptions {
   if (typeof retry === "number") return { attemptsMax: retry + 1 };
-  if (typeof retry !== "object") return {};
-  // The npm packages `retry` and `p-retry` count retries instead of attempts.
-  const { retries, ...policy } = retry as RetryOptions & { readonly retries?: unknown };
-  return Number.isSafeInteger(retries) && Number(retries) >= 0
-    ? { attemptsMax: Number(retries) + 1, ...policy }
-    : retry;
+  return typeof retry === "object" ? retry : {};
 }

@@ -1,4 +1,12 @@
-import { bytes, nonEmptyString, oneOf, type Schema, string } from "../base/arguments/index.ts";
+import {
+  bytes,
+  checkNoSurplus,
+  nonEmptyString,
+  oneOf,
+  rejectSurplus,
+  type Schema,
+  string,
+} from "../base/arguments/index.ts";
 import type { Clock, Timer } from "../base/ports.ts";
 import { OpCode } from "../protocol/opcode.ts";
 import { LAST_CHANGE_ZXID } from "../protocol/operation-marker.ts";
@@ -137,7 +145,7 @@ export abstract class SessionMethods {
    * @throws {@link DeadlineError} after `deadlineMs`; by default there is no time limit
    */
   when(state: ClientState | readonly ClientState[], options?: CallOptions): Promise<ClientState> {
-    return this.#shared.states.when(state, options);
+    return rejectSurplus("when", arguments, 2) ?? this.#shared.states.when(state, options);
   }
 
   /**
@@ -152,6 +160,7 @@ export abstract class SessionMethods {
    * ```
    */
   async addAuth(scheme: string, auth: string | Uint8Array | null, options?: CallOptions): Promise<void> {
+    checkNoSurplus("addAuth", arguments, 3);
     nonEmptyString.check(scheme, "addAuth", "scheme");
     credential.check(auth, "addAuth", "auth");
     const extra = { type: 0, scheme, auth: ownBytes(auth) };
@@ -162,6 +171,7 @@ export abstract class SessionMethods {
 
   /** Resolves with the identities that this connection is authenticated as. Requires ZooKeeper 3.7 or later. */
   async whoAmI(options?: CallOptions): Promise<Identity[]> {
+    checkNoSurplus("whoAmI", arguments, 1);
     return this.#dispatcher.submit(new Call(OpCode.whoAmI, null), CALL.validate(options, "whoAmI"));
   }
 
@@ -170,6 +180,7 @@ export abstract class SessionMethods {
    * string. Requires ZooKeeper 3.6 or later.
    */
   async ephemerals(prefix = "/", options?: ReadOptions): Promise<string[]> {
+    checkNoSurplus("ephemerals", arguments, 2);
     string.check(prefix, "ephemerals", "prefix");
     // A blank prefix matches every path. Appending one without a slash would match the siblings of the chroot.
     const relative = prefix.trim() === "" ? "/" : prefix;
@@ -182,7 +193,7 @@ export abstract class SessionMethods {
 
   /** Resolves with the ensemble's current configuration. A `watch` fires when the configuration changes. */
   config(options?: WatchableOptions): Promise<EnsembleConfig> {
-    return getConfig(this.#dispatcher, options);
+    return rejectSurplus("config", arguments, 1) ?? getConfig(this.#dispatcher, options);
   }
 
   /**
@@ -190,7 +201,7 @@ export abstract class SessionMethods {
    * /zookeeper/config, and `reconfigEnabled` on the servers.
    */
   reconfig(options: ReconfigOptions): Promise<EnsembleConfig> {
-    return reconfig(this.#dispatcher, options);
+    return rejectSurplus("reconfig", arguments, 1) ?? reconfig(this.#dispatcher, options);
   }
 
   /**

@@ -1,6 +1,4 @@
-// biome-ignore-all lint/complexity/noArguments: a parameter for surplus arguments would become a part of the types
-import { warnOfSurplus } from "../base/arguments/ignored-options.ts";
-import { misuse } from "../base/arguments/index.ts";
+import { checkNoSurplus, misuse, rejectSurplus } from "../base/arguments/index.ts";
 import { encodeJson } from "../base/values/codecs.ts";
 import { ANY_VERSION } from "../protocol/any-version.ts";
 import { aclEntries, type Data, znodeData } from "../protocol/argument-schemas.ts";
@@ -83,14 +81,14 @@ export abstract class ZnodeMethods extends SessionMethods {
    * ```
    */
   create(path: string, options?: CreateOptions): Promise<CreateResult> {
-    warnOfSurplus("create", arguments[2]);
-    return creates.create(this.#context, "create", path, options);
+    return rejectSurplus("create", arguments, 2) ?? creates.create(this.#context, "create", path, options);
   }
 
   /** Like {@link create}, with `value` as the data, written as JSON. */
   createJson(path: string, value: unknown, options?: Omit<CreateOptions, "data">): Promise<CreateResult> {
-    warnOfSurplus("createJson", arguments[3]);
-    return creates.createJson(this.#context, path, value, options);
+    return (
+      rejectSurplus("createJson", arguments, 3) ?? creates.createJson(this.#context, path, value, options)
+    );
   }
 
   /**
@@ -101,8 +99,7 @@ export abstract class ZnodeMethods extends SessionMethods {
    * ```
    */
   createAll(path: string, options?: CreateOptions): Promise<CreateResult> {
-    warnOfSurplus("createAll", arguments[2]);
-    return creates.createAll(this.#context, path, options);
+    return rejectSurplus("createAll", arguments, 2) ?? creates.createAll(this.#context, path, options);
   }
 
   /**
@@ -111,14 +108,14 @@ export abstract class ZnodeMethods extends SessionMethods {
    * @throws KeeperError NONODE (no parent), NOAUTH, NOCHILDRENFOREPHEMERALS, INVALIDACL, QUOTAEXCEEDED
    */
   createIfAbsent(path: string, options?: CreateIfAbsentOptions): Promise<void> {
-    warnOfSurplus("createIfAbsent", arguments[2]);
-    return creates.createIfAbsent(this.#context, path, options);
+    return (
+      rejectSurplus("createIfAbsent", arguments, 2) ?? creates.createIfAbsent(this.#context, path, options)
+    );
   }
 
   /** Creates the znode and its ancestors if they do not exist. `ensurePath("/")` creates the chroot itself. */
   ensurePath(path: string, options?: EnsureOptions): Promise<void> {
-    warnOfSurplus("ensurePath", arguments[2]);
-    return creates.ensurePath(this.#context, path, options);
+    return rejectSurplus("ensurePath", arguments, 2) ?? creates.ensurePath(this.#context, path, options);
   }
 
   /**
@@ -131,12 +128,12 @@ export abstract class ZnodeMethods extends SessionMethods {
    * ```
    */
   put(path: string, data: Data, options?: PutOptions): Promise<Stat> {
-    warnOfSurplus("put", arguments[3]);
-    return put(this.#context, "put", path, data, options);
+    return rejectSurplus("put", arguments, 3) ?? put(this.#context, "put", path, data, options);
   }
 
   /** Like {@link put}, with `value` as the data, written as JSON. */
   async putJson(path: string, value: unknown, options?: PutOptions): Promise<Stat> {
+    checkNoSurplus("putJson", arguments, 3);
     return put(this.#context, "putJson", path, encodeJson(value, "putJson"), options);
   }
 
@@ -151,7 +148,8 @@ export abstract class ZnodeMethods extends SessionMethods {
    * ```
    */
   set(path: string, data: Data, options?: VersionOptions): Promise<Stat> {
-    warnOfSurplus("set", arguments[3]);
+    const rejection = rejectSurplus("set", arguments, 3);
+    if (rejection !== undefined) return rejection;
     const issue = znodeData.issueOf(data);
     if (issue !== undefined) return Promise.reject(misuse("set", "data", issue));
     const version = options?.version ?? ANY_VERSION;
@@ -160,7 +158,7 @@ export abstract class ZnodeMethods extends SessionMethods {
 
   /** Like {@link set}, with `value` as the data, written as JSON. */
   setJson(path: string, value: unknown, options?: VersionOptions): Promise<Stat> {
-    return values.setJson(this.#context, path, value, options);
+    return rejectSurplus("setJson", arguments, 3) ?? values.setJson(this.#context, path, value, options);
   }
 
   /**
@@ -174,7 +172,9 @@ export abstract class ZnodeMethods extends SessionMethods {
     update: Updater<string>,
     options?: UpdateOptions<string>,
   ): Promise<ValueResult<string>> {
-    return values.updateText(this.#context, path, update, options);
+    return (
+      rejectSurplus("updateText", arguments, 3) ?? values.updateText(this.#context, path, update, options)
+    );
   }
 
   /**
@@ -186,7 +186,9 @@ export abstract class ZnodeMethods extends SessionMethods {
    * @throws {@link InvalidDataError} if the old or the new value does not match the schema
    */
   updateJson<T>(path: string, update: Updater<T>, options?: UpdateJsonOptions<T>): Promise<ValueResult<T>> {
-    return values.updateJson(this.#context, path, update, options);
+    return (
+      rejectSurplus("updateJson", arguments, 3) ?? values.updateJson(this.#context, path, update, options)
+    );
   }
 
   /**
@@ -199,7 +201,8 @@ export abstract class ZnodeMethods extends SessionMethods {
    * ```
    */
   delete(path: string, options?: DeleteOptions): Promise<void> {
-    warnOfSurplus("delete", arguments[2]);
+    const rejection = rejectSurplus("delete", arguments, 2);
+    if (rejection !== undefined) return rejection;
     if (options === undefined) return this.#dispatcher.request(requests.DELETE, path, options, ANY_VERSION);
     try {
       const { recursive, ...provided } = DELETE.validate(options, "delete");
@@ -223,8 +226,7 @@ export abstract class ZnodeMethods extends SessionMethods {
    * @throws MisuseError if `path` is "/"
    */
   deleteAll(path: string, options?: DeleteAllOptions): Promise<void> {
-    warnOfSurplus("deleteAll", arguments[2]);
-    return bulk.deleteAll(this.#context, path, options);
+    return rejectSurplus("deleteAll", arguments, 2) ?? bulk.deleteAll(this.#context, path, options);
   }
 
   /**
@@ -238,8 +240,7 @@ export abstract class ZnodeMethods extends SessionMethods {
    * ```
    */
   exists(path: string, options?: WatchableOptions): Promise<Stat | null> {
-    warnOfSurplus("exists", arguments[2]);
-    return this.#dispatcher.request(requests.EXISTS, path, options);
+    return rejectSurplus("exists", arguments, 2) ?? this.#dispatcher.request(requests.EXISTS, path, options);
   }
 
   /**
@@ -252,8 +253,7 @@ export abstract class ZnodeMethods extends SessionMethods {
    * ```
    */
   get(path: string, options?: WatchableOptions): Promise<GetResult> {
-    warnOfSurplus("get", arguments[2]);
-    return this.#dispatcher.request(requests.GET, path, options);
+    return rejectSurplus("get", arguments, 2) ?? this.#dispatcher.request(requests.GET, path, options);
   }
 
   /**
@@ -266,7 +266,7 @@ export abstract class ZnodeMethods extends SessionMethods {
    * @throws {@link InvalidDataError} if the data is not UTF-8
    */
   getText(path: string, options?: WatchableOptions): Promise<ValueResult<string>> {
-    return values.getText(this.#context, path, options);
+    return rejectSurplus("getText", arguments, 2) ?? values.getText(this.#context, path, options);
   }
 
   /**
@@ -279,7 +279,7 @@ export abstract class ZnodeMethods extends SessionMethods {
    * @throws {@link InvalidDataError} if the data is not JSON or does not match the schema
    */
   getJson<T = unknown>(path: string, options?: GetJsonOptions<T>): Promise<ValueResult<T>> {
-    return values.getJson(this.#context, path, options);
+    return rejectSurplus("getJson", arguments, 2) ?? values.getJson(this.#context, path, options);
   }
 
   /**
@@ -292,8 +292,9 @@ export abstract class ZnodeMethods extends SessionMethods {
    * ```
    */
   children(path: string, options?: WatchableOptions): Promise<ChildrenResult> {
-    warnOfSurplus("children", arguments[2]);
-    return this.#dispatcher.request(requests.CHILDREN, path, options);
+    return (
+      rejectSurplus("children", arguments, 2) ?? this.#dispatcher.request(requests.CHILDREN, path, options)
+    );
   }
 
   /**
@@ -306,12 +307,13 @@ export abstract class ZnodeMethods extends SessionMethods {
    * @throws MisuseError synchronously for an invalid argument; KeeperError NONODE, NOAUTH from the iteration
    */
   childrenPages(path: string, options?: PageOptions): AsyncIterableIterator<ChildrenPage> {
+    checkNoSurplus("childrenPages", arguments, 2);
     return bulk.childrenPages(this.#context, path, options);
   }
 
   /** Resolves with one page of {@link childrenPages}. Pass its `cursor` to get the next one. */
   childrenPage(path: string, options?: PageOptions): Promise<ChildrenPage> {
-    return bulk.childrenPage(this.#context, path, options);
+    return rejectSurplus("childrenPage", arguments, 2) ?? bulk.childrenPage(this.#context, path, options);
   }
 
   /**
@@ -320,7 +322,9 @@ export abstract class ZnodeMethods extends SessionMethods {
    * @throws KeeperError NONODE, NOAUTH (also for a child that may not be read)
    */
   childrenWithData(path: string, options?: CallOptions): Promise<ChildrenWithDataResult> {
-    return bulk.childrenWithData(this.#context, path, options);
+    return (
+      rejectSurplus("childrenWithData", arguments, 2) ?? bulk.childrenWithData(this.#context, path, options)
+    );
   }
 
   /**
@@ -328,7 +332,7 @@ export abstract class ZnodeMethods extends SessionMethods {
    * requests as it needs, so the results may be from different times.
    */
   getMany(paths: readonly string[], options?: CallOptions): Promise<ReadResult<GetOp>[]> {
-    return bulk.getMany(this.#context, paths, options);
+    return rejectSurplus("getMany", arguments, 2) ?? bulk.getMany(this.#context, paths, options);
   }
 
   /** @internal */
@@ -359,7 +363,10 @@ export abstract class ZnodeMethods extends SessionMethods {
 
   /** Resolves with the number of znodes below `path`, at any depth. Requires ZooKeeper 3.6 or later. */
   countDescendants(path: string, options?: ReadOptions): Promise<number> {
-    return this.#dispatcher.request(requests.COUNT, path, options);
+    return (
+      rejectSurplus("countDescendants", arguments, 2) ??
+      this.#dispatcher.request(requests.COUNT, path, options)
+    );
   }
 
   /**
@@ -367,8 +374,7 @@ export abstract class ZnodeMethods extends SessionMethods {
    * @throws KeeperError NONODE, NOAUTH (since 3.6, servers hide the ACL from clients that may not read the znode)
    */
   getAcl(path: string, options?: ReadOptions): Promise<AclResult> {
-    warnOfSurplus("getAcl", arguments[2]);
-    return this.#dispatcher.request(requests.GET_ACL, path, options);
+    return rejectSurplus("getAcl", arguments, 2) ?? this.#dispatcher.request(requests.GET_ACL, path, options);
   }
 
   /**
@@ -380,7 +386,8 @@ export abstract class ZnodeMethods extends SessionMethods {
    * ```
    */
   setAcl(path: string, acl: readonly ACL[], options?: AclVersionOptions): Promise<Stat> {
-    warnOfSurplus("setAcl", arguments[3]);
+    const rejection = rejectSurplus("setAcl", arguments, 3);
+    if (rejection !== undefined) return rejection;
     const issue = aclEntries.issueOf(acl);
     if (issue !== undefined) return Promise.reject(misuse("setAcl", "acl", issue));
     const version = options?.aversion ?? ANY_VERSION;
@@ -391,6 +398,7 @@ export abstract class ZnodeMethods extends SessionMethods {
    * Resolves once the connected server has applied all writes committed before this call, so the next read sees them.
    */
   async sync(path = "/", options?: CallOptions): Promise<void> {
+    checkNoSurplus("sync", arguments, 2);
     await this.#dispatcher.request(requests.SYNC, path, options);
   }
 
@@ -403,7 +411,7 @@ export abstract class ZnodeMethods extends SessionMethods {
    * ```
    */
   multi<const T extends readonly WriteOp[]>(operations: T, options?: CallOptions): Promise<WriteResults<T>> {
-    return multi(this.#dispatcher, operations, options);
+    return rejectSurplus("multi", arguments, 2) ?? multi(this.#dispatcher, operations, options);
   }
 
   /**
@@ -414,6 +422,7 @@ export abstract class ZnodeMethods extends SessionMethods {
     operations: readonly T[],
     options?: BatchesOptions,
   ): Generator<T[], void, undefined> {
+    checkNoSurplus("batches", arguments, 2);
     WRITES.check(operations, "batches", "operations");
     const { operationsMax } = BATCHES.read(options, "batches");
     return operationBatches(operations, operationsMax, this.#context.settings.requestBytesMax, this.chroot);
@@ -427,6 +436,6 @@ export abstract class ZnodeMethods extends SessionMethods {
     operations: T,
     options?: ReadOptions,
   ): Promise<ReadResults<T>> {
-    return multiRead(this.#dispatcher, operations, options);
+    return rejectSurplus("multiRead", arguments, 2) ?? multiRead(this.#dispatcher, operations, options);
   }
 }

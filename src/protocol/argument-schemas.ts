@@ -2,7 +2,6 @@ import {
   type Issue,
   integer,
   isBytes,
-  isNullish,
   isText,
   listOf,
   mustBe,
@@ -38,10 +37,10 @@ export const sequentialPath: Schema<string> = pathKind("a path such as /name/nam
 /** A znode's data: bytes, or a string that is sent as UTF-8. Null is distinct from empty data. */
 export type Data = Uint8Array | string | null;
 
-/** Data of a znode. Undefined is stored as no bytes. */
+/** Data of a znode. Undefined is rejected, because it would erase the value. */
 export const znodeData: Schema<Data> = typed(
   "a Buffer, a Uint8Array or a string",
-  (value) => isText(value) || isNullish(value) || isBytes(value),
+  (value) => isText(value) || value === null || isBytes(value),
 );
 
 /** An expected version, where -1 matches any. Other negative values are valid: versions wrap after 2^31 changes. */

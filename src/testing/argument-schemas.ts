@@ -1,22 +1,14 @@
-import {
-  integer,
-  isBytes,
-  isIntegerText,
-  mustBe,
-  oneOf,
-  parts,
-  Schema,
-  typed,
-} from "../base/arguments/index.ts";
+import { integer, isBytes, mustBe, oneOf, parts, Schema, typed } from "../base/arguments/index.ts";
 import type { Log } from "../base/ports.ts";
 import { Int64 } from "../protocol/int64.ts";
 
 export const storage: Schema<"memory" | "disk", "defaulted"> = oneOf("memory", "disk").default("memory");
 
 /** A port to listen on at 127.0.0.1. */
-export const port: Schema<number, "defaulted"> = integer({ from: 0, to: 65_535 })
-  .tolerating(isIntegerText)
-  .default(0, "the system chooses");
+export const port: Schema<number, "defaulted"> = integer({ from: 0, to: 65_535 }).default(
+  0,
+  "the system chooses",
+);
 
 const LEVELS = ["debug", "info", "warn", "error", "fatal"] as const;
 

@@ -1,6 +1,13 @@
 import { once } from "node:events";
 import { connect, createServer, type Server, type Socket } from "node:net";
-import { isNullish, type OptionsOf, oneOf, options, type Schema, typed } from "../base/arguments/index.ts";
+import {
+  checkNoSurplus,
+  type OptionsOf,
+  oneOf,
+  options,
+  type Schema,
+  typed,
+} from "../base/arguments/index.ts";
 import { removeMoveMarks } from "../protocol/move-wire.ts";
 import { cannotListen } from "../transport/sockets/listen.ts";
 import { port } from "./argument-schemas.ts";
@@ -11,7 +18,7 @@ import { Lifetime } from "./lifetime.ts";
 /** The direction of the traffic that a fault applies to. */
 export type Direction = "toServer" | "toClient" | "both";
 
-const direction: Schema<Direction> = oneOf("toServer", "toClient", "both").tolerating(isNullish);
+const direction: Schema<Direction> = oneOf("toServer", "toClient", "both");
 
 const HOST = "127.0.0.1";
 const ADDRESS = /^(\[[^\]]+\]|[^:,/[\]]+):(\d+)(?:[,/]|$)/;
@@ -206,6 +213,7 @@ export class FaultProxy implements AsyncDisposable {
  * @throws Error with the system's `code` (`EADDRINUSE`, …) if the proxy cannot listen on the port
  */
 export async function startFaultProxy(options: FaultProxyOptions): Promise<FaultProxy> {
+  checkNoSurplus("startFaultProxy", arguments, 1);
   const { target, port } = FAULT_PROXY.read(options, "startFaultProxy");
   const proxy = new FaultProxy(targetOf(target));
   try {

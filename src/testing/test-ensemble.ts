@@ -1,4 +1,11 @@
-import { integer, listOf, type Schema, typed } from "../base/arguments/index.ts";
+import {
+  checkNoSurplus,
+  integer,
+  listOf,
+  rejectSurplus,
+  type Schema,
+  typed,
+} from "../base/arguments/index.ts";
 import { MisuseError } from "../base/misuse-error.ts";
 import { sleep } from "../base/real-time.ts";
 import type { Client, ConnectOptions } from "../client/index.ts";
@@ -95,7 +102,7 @@ export class TestEnsemble implements AsyncDisposable {
 
   /** Resolves with a connected client that knows all servers. Closing the ensemble also closes the client. */
   connect(options?: ConnectOptions): Promise<Client> {
-    return this.#clients.connect(this.connectString, options);
+    return rejectSurplus("connect", arguments, 1) ?? this.#clients.connect(this.connectString, options);
   }
 
   /**
@@ -318,6 +325,7 @@ export class TestEnsemble implements AsyncDisposable {
  * @throws ServerFailure if a server cannot start
  */
 export async function startTestEnsemble(options?: TestEnsembleOptions): Promise<TestEnsemble> {
+  checkNoSurplus("startTestEnsemble", arguments, 1);
   const complete = TEST_ENSEMBLE.read(options, "startTestEnsemble");
   const { size, observers, storage } = complete;
   const { path, remove } =

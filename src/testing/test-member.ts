@@ -1,5 +1,6 @@
 import { Buffer } from "node:buffer";
 import type { ServerState } from "../admin/admin-view.ts";
+import { rejectSurplus } from "../base/arguments/index.ts";
 import type { Log } from "../base/ports.ts";
 import type { Client, ConnectOptions } from "../client/index.ts";
 import { readFileOnDisk } from "../config/load.ts";
@@ -96,7 +97,9 @@ export class TestMember {
 
   /** Resolves with a client that connects only to this server. Closing the ensemble also closes the client. */
   connect(options?: ConnectOptions): Promise<Client> {
-    return this.#environment.clients.connect(this.connectString, options);
+    return (
+      rejectSurplus("connect", arguments, 1) ?? this.#environment.clients.connect(this.connectString, options)
+    );
   }
 
   /** Drops all client connections. Clients keep their sessions if they reconnect in time, to any server. */

@@ -1,3 +1,4 @@
+import { checkNoSurplus, rejectSurplus } from "../base/arguments/index.ts";
 import type { Client, ConnectOptions } from "../client/index.ts";
 import { nodeClock } from "../server/node-ports.ts";
 import type { RunningServer } from "../server/running-server.ts";
@@ -82,7 +83,7 @@ export class TestServer implements AsyncDisposable {
 
   /** Resolves with a client connected to this server. Closing the server also closes the client. */
   connect(options?: ConnectOptions): Promise<Client> {
-    return this.#clients.connect(this.connectString, options);
+    return rejectSurplus("connect", arguments, 1) ?? this.#clients.connect(this.connectString, options);
   }
 
   /**
@@ -193,6 +194,7 @@ export class TestServer implements AsyncDisposable {
  * @throws ServerFailure if the server cannot start
  */
 export async function startTestServer(options?: TestServerOptions): Promise<TestServer> {
+  checkNoSurplus("startTestServer", arguments, 1);
   const complete = readOptions(options);
   const storage = await openStorage(complete);
   const server = new TestServer(complete, storage);

@@ -28,17 +28,24 @@ export interface TestEntries {
 }
 
 /**
- * Builds a test server's configuration. Its log is rarely read, so a misspelt key is an error here, whereas a real
- * server only logs it. Other unknown keys have no effect.
- * @throws MisuseError if a key looks like a misspelling
+ * Builds a test server's configuration. Its log is rarely read, so an unknown key is an error here, whereas a real
+ * server only logs it.
+ * @throws MisuseError if a key is unknown, or is one of the fixed entries
  */
 export function testConfig(
   { defaults, settings = {}, fixed }: TestEntries,
   readFile?: (path: string) => Uint8Array | undefined,
 ): Config {
   const texts = Object.fromEntries(Object.entries(settings).map(([key, value]) => [key, String(value)]));
+  const taken = Object.keys(texts).find((key) => Object.hasOwn(fixed, key));
+  if (taken !== undefined)
+    throw new MisuseError(
+      `settings.${taken} is chosen by the test server: remove it, and use the options dataDir and port`,
+    );
   const config = configFromEntries({ ...TEST_SETTINGS, ...defaults, ...texts, ...fixed }, [], readFile);
-  const misspelt = config.notices.find(({ code, key }) => code === "key-misspelled" && key! in texts);
-  if (misspelt !== undefined) throw new MisuseError(`settings.${misspelt.message}`);
+  const unknown = config.notices.find(
+    ({ code, key }) => (code === "key-misspelled" || code === "key-unknown") && key! in texts,
+  );
+  if (unknown !== undefined) throw new MisuseError(`settings.${unknown.message}`);
   return config;
 }

@@ -80,12 +80,6 @@ export class Schema<T, P extends Presence = "optional"> {
     return new Schema<T | null>(this.expected, (value) => (value === null ? undefined : this.issueOf(value)));
   }
 
-  /** Also accepts the values that pass `test`, without advertising them. For values that version 0.1.0 accepted. */
-  tolerating(test: (value: unknown) => boolean): Schema<T, P> {
-    const issueOf = (value: unknown): Issue | undefined => (test(value) ? undefined : this.issueOf(value));
-    return new Schema(this.expected, issueOf, this.presence, this.fallback, this.fallbackText);
-  }
-
   /** Keeps the value out of error messages, which then show only its type. */
   secret(): Schema<T, P> {
     const issueOf = (value: unknown): Issue | undefined => {

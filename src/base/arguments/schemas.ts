@@ -12,11 +12,6 @@ export function isText(value: unknown): value is string {
   return typeof value === "string" && value.isWellFormed();
 }
 
-/** Whether the value is a whole number written as a string, as it comes from the environment or a URL. */
-export function isIntegerText(value: unknown): boolean {
-  return typeof value === "string" && /^-?\d{1,9}$/.test(value);
-}
-
 /** Whether the value is a number other than NaN. */
 export function isNumber(value: unknown): boolean {
   return typeof value === "number" && !Number.isNaN(value);

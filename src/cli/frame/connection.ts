@@ -2,6 +2,7 @@ import { decodeText } from "../../base/decode-text.ts";
 import { shownValueOf } from "../../base/shown-path.ts";
 import { dialOptions } from "../../client/connect.ts";
 import type { ConnectOptions, TlsOptions } from "../../client/options.ts";
+import { NAMED_CONTENTS } from "../../transport/dialling/dial-options.ts";
 import type { Variables } from "../installation/script-environment.ts";
 import { clientProperties } from "../session/client-properties.ts";
 import { readCredentialFile } from "../session/credential-file.ts";
@@ -41,13 +42,13 @@ export function tlsFilesOf(flags: ConnectionFlags, variables: Variables): TlsOpt
   const key = flags.key ?? (variables.MENAGERIE_KEY || cert);
   if (key && !cert) throw new CliError("--key needs --cert");
   if (!ca && !cert && !flags.tls && !isTlsOn(variables.MENAGERIE_TLS)) return undefined;
-  const trusted = ca ? { caFile: ca, ca: readFile(ca, "--ca") } : {};
+  const trusted = ca ? { ...NAMED_CONTENTS, caFile: ca, ca: readFile(ca, "--ca") } : {};
   if (!cert) return trusted;
   const keyFile = key || cert;
   const own = { certFile: cert, cert: readFile(cert, "--cert"), keyFile, key: readFile(keyFile, "--key") };
   if (own.key.length === 0)
     throw new CliError(`${keyFile} has no PEM private key: it is empty`, CliExit.badConfiguration);
-  return { ...trusted, ...own };
+  return { ...NAMED_CONTENTS, ...trusted, ...own };
 }
 
 /**

@@ -1,5 +1,6 @@
 import { decodeText } from "../../base/decode-text.ts";
 import type { TlsOptions } from "../../client/options.ts";
+import { NAMED_CONTENTS } from "../../transport/dialling/dial-options.ts";
 import { negotiationOf } from "../../transport/tls/negotiation.ts";
 import { readCredentialFile } from "./credential-file.ts";
 import type { ProvidedProperties } from "./provided-properties.ts";
@@ -20,6 +21,7 @@ export function tlsOptions(provided: ProvidedProperties, ignored: (what: string)
   const own = storeOf(provided, `${SSL}client.keyStore`) ?? storeOf(provided, `${SSL}keyStore`);
   const verified = provided.is(`${SSL}allowReverseDnsLookup`, true) ? "nameOrAddress" : "verified";
   return {
+    ...((trusted || own) && NAMED_CONTENTS),
     ...(trusted && {
       trustStore: trusted.bytes,
       trustStoreFile: trusted.file,

@@ -1,9 +1,9 @@
 // Validates the arguments of the bulk calls, and attributes their errors.
-import { listOf, options, type Schema } from "../../base/arguments/index.ts";
+import { listOf, type Schema } from "../../base/arguments/index.ts";
 import { znodePath } from "../../protocol/argument-schemas.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
 import type { CallContext } from "../call-context.ts";
-import { CALL, type CallOptions, callOptionsOf, expectedVersion } from "../call-options.ts";
+import { CALL, type CallOptions, callOptionsOf } from "../call-options.ts";
 import { asCall } from "../call-site.ts";
 import type { ReadResult } from "../multi-op.ts";
 import type { GetOp } from "../operations.ts";
@@ -21,8 +21,6 @@ import { RootGuard } from "./root-guard.ts";
 import { SubtreeDeletion } from "./subtree-deletion.ts";
 
 const PATHS: Schema<readonly string[]> = listOf(znodePath, "paths");
-/** In 0.1.0 a `version` limited every delete, and ignoring it would delete more. */
-const VERSIONED_DELETE_ALL = options({ ...DELETE_ALL.fields, version: expectedVersion });
 
 export async function childrenPage(
   context: CallContext,
@@ -85,7 +83,7 @@ export async function deleteAll(
   czxid?: Zxid,
 ): Promise<void> {
   znodePath.check(path, "deleteAll", "path");
-  const settings = VERSIONED_DELETE_ALL.read(options, "deleteAll");
+  const settings = DELETE_ALL.read(options, "deleteAll");
   const limits = callOptionsOf(settings);
   const guard = czxid === undefined ? undefined : new RootGuard(context, limits, path, czxid);
   return asCall("deleteAll", path, new SubtreeDeletion(context, limits, { ...settings, guard }).run(path));

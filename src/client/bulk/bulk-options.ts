@@ -8,7 +8,7 @@ import {
   string,
 } from "../../base/arguments/index.ts";
 import type { Stat } from "../../protocol/records/data.ts";
-import { CALL, CREATE, ZNODE } from "../call-options.ts";
+import { CALL, CREATE, expectedVersion, ZNODE } from "../call-options.ts";
 
 export const PAGE = options({
   /** The `cursor` of the previous page. Default: the first page. */
@@ -49,6 +49,11 @@ export const DELETE_ALL = options({
   requireReadable: boolean.default(false),
   /** The most znodes that one txn deletes. Default: 500. */
   batchSize: integer({ from: 1, to: 1000 }).default(500),
+  /**
+   * The version that every znode of the subtree must have. They are deleted one by one, leaves first, until one has
+   * another version. To check only the root, and beforehand, use `delete` with `recursive`. Default: any.
+   */
+  version: expectedVersion,
   ...CALL.fields,
 });
 /** Options for `deleteAll`. `deadlineMs` applies to each request, and `signal` bounds the whole call. */

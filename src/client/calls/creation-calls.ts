@@ -50,6 +50,11 @@ export function createJson(
 ): Promise<CreateResult> {
   try {
     const provided = creationOptions(path, options, "createJson");
+    if (provided.data !== undefined)
+      throw misuse("createJson", "", {
+        at: "",
+        problem: 'has no option "data": it stores its second argument',
+      });
     return create(context, "createJson", path, { ...provided, data: encodeJson(value, "createJson") });
   } catch (error) {
     return Promise.reject(error);

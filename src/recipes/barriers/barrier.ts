@@ -1,4 +1,4 @@
-import { type OptionsOf, options } from "../../base/arguments/index.ts";
+import { checkNoSurplus, type OptionsOf, options } from "../../base/arguments/index.ts";
 import type { Client } from "../../client/index.ts";
 import { znodeData } from "../../protocol/argument-schemas.ts";
 import { ignoreCode } from "../../protocol/is-code.ts";
@@ -43,6 +43,7 @@ export class Barrier {
 
   /** Closes the barrier by creating its znode. Does nothing if it is already closed. */
   async close(options: BarrierCloseOptions = {}): Promise<void> {
+    checkNoSurplus("Barrier.close", arguments, 1);
     const { data, ...wait } = BARRIER_CLOSE.read(options, "Barrier.close");
     const deadline = new Deadline(`closing the barrier ${this.path}`, wait);
     const client = this.#client;
@@ -55,6 +56,7 @@ export class Barrier {
 
   /** Opens the barrier by deleting its znode. Does nothing if it is already open. */
   async open(options: WaitOptions = {}): Promise<void> {
+    checkNoSurplus("Barrier.open", arguments, 1);
     const deadline = startDeadline(`opening the barrier ${this.path}`, options, "Barrier.open");
     // Opening takes two requests, and a later `close` must not come between them.
     await inTurn(this.#client, this.path, deadline, () => deleteCurrent(this.#client, this.path, deadline));
@@ -62,6 +64,7 @@ export class Barrier {
 
   /** Resolves once the barrier is open. */
   async wait(options: WaitOptions = {}): Promise<void> {
+    checkNoSurplus("Barrier.wait", arguments, 1);
     const deadline = startDeadline(`waiting at the barrier ${this.path}`, options, "Barrier.wait");
     // The first read must not overtake an earlier `close` of this client.
     await inTurn(this.#client, this.path, deadline, async () => {});

@@ -1,4 +1,4 @@
-import { type Complete, type OptionsOf, options } from "../../base/arguments/index.ts";
+import { type Complete, checkNoSurplus, type OptionsOf, options } from "../../base/arguments/index.ts";
 import { type Client, MisuseError, type Stat } from "../../client/index.ts";
 import { znodeData } from "../../protocol/argument-schemas.ts";
 import { childOf } from "../../protocol/path.ts";
@@ -45,6 +45,7 @@ export class DoubleBarrier {
   #own: OwnedZnode | undefined;
 
   constructor(client: Client, path: string, options: DoubleBarrierOptions) {
+    checkNoSurplus("DoubleBarrier", arguments, 3);
     checkClientAndPath("DoubleBarrier", client, path);
     this.path = path;
     this.#client = client;
@@ -58,6 +59,7 @@ export class DoubleBarrier {
    * @throws MisuseError if this member has already entered
    */
   async enter(options: WaitOptions = {}): Promise<void> {
+    checkNoSurplus("DoubleBarrier.enter", arguments, 1);
     const deadline = startDeadline(`entering ${this.path}`, options, "DoubleBarrier.enter");
     if (this.#state !== "outside")
       throw new MisuseError(
@@ -89,6 +91,7 @@ export class DoubleBarrier {
    * @throws MisuseError if this member has not entered
    */
   async leave(options: WaitOptions = {}): Promise<void> {
+    checkNoSurplus("DoubleBarrier.leave", arguments, 1);
     const provided = WAIT.validate(options, "DoubleBarrier.leave");
     const own = this.#own;
     if (own === undefined) throw new MisuseError(`this member has not entered ${this.path}`);

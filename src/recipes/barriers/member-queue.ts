@@ -1,4 +1,4 @@
-import { type OptionsOf, options } from "../../base/arguments/index.ts";
+import { checkNoSurplus, type OptionsOf, options } from "../../base/arguments/index.ts";
 import type { Client } from "../../client/index.ts";
 import { znodeData } from "../../protocol/argument-schemas.ts";
 import { checkClientAndPath, count } from "../shared/argument-schemas.ts";
@@ -34,6 +34,7 @@ export class MemberQueue {
   readonly #rendezvous: Rendezvous;
 
   constructor(client: Client, path: string, options: MemberQueueOptions) {
+    checkNoSurplus("MemberQueue", arguments, 3);
     checkClientAndPath("MemberQueue", client, path);
     this.path = path;
     this.#client = client;
@@ -48,6 +49,7 @@ export class MemberQueue {
   async join(
     options: MemberQueueJoinOptions = {},
   ): Promise<{ readonly path: string; leave(): Promise<void> } & AsyncDisposable> {
+    checkNoSurplus("MemberQueue.join", arguments, 1);
     const { data, ...wait } = MEMBER_QUEUE_JOIN.read(options, "MemberQueue.join");
     const deadline = new Deadline(`gathering at ${this.path}`, wait);
     const newMember = () =>
@@ -59,6 +61,7 @@ export class MemberQueue {
 
   /** Deletes the `start` znode so that the queue can be used again. Call it after all members have left. */
   async reset(options: WaitOptions = {}): Promise<void> {
+    checkNoSurplus("MemberQueue.reset", arguments, 1);
     const deadline = startDeadline(`resetting ${this.path}`, options, "MemberQueue.reset");
     await deleteCurrent(this.#client, this.#rendezvous.flagPath, deadline);
   }

@@ -1,3 +1,4 @@
+import { checkNoSurplus } from "../../base/arguments/index.ts";
 import type { Client } from "../../client/index.ts";
 import { checkClientAndPath } from "../shared/argument-schemas.ts";
 import type { WaitOptions } from "../shared/deadline.ts";
@@ -27,6 +28,7 @@ export abstract class CacheView<T> implements AsyncDisposable {
    * @throws MisuseError if the cache was already started
    */
   async start(options: WaitOptions = {}): Promise<this> {
+    checkNoSurplus("start", arguments, 1);
     await this.cache.start(options);
     return this;
   }

@@ -1,4 +1,4 @@
-import { aFunction, string } from "../../base/arguments/index.ts";
+import { aFunction, checkNoSurplus, string } from "../../base/arguments/index.ts";
 import type { Client } from "../../client/index.ts";
 import { childOf } from "../../protocol/path.ts";
 import type { ValueOptions } from "../shared/value-format.ts";
@@ -10,6 +10,7 @@ import type { CacheEvent, NodeOf, TypedNode } from "./cached-node.ts";
  */
 export class ChildrenCache<T = never> extends CacheView<T> {
   constructor(client: Client, path: string, options: ValueOptions<T> = {}) {
+    checkNoSurplus("ChildrenCache", arguments, 3);
     super("ChildrenCache", client, path, 1, options);
   }
 

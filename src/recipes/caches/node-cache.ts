@@ -1,3 +1,4 @@
+import { checkNoSurplus } from "../../base/arguments/index.ts";
 import type { Client } from "../../client/index.ts";
 import type { ValueOptions } from "../shared/value-format.ts";
 import { CacheView } from "./cache-view.ts";
@@ -9,6 +10,7 @@ import type { NodeOf } from "./cached-node.ts";
  */
 export class NodeCache<T = never> extends CacheView<T> {
   constructor(client: Client, path: string, options: ValueOptions<T> = {}) {
+    checkNoSurplus("NodeCache", arguments, 3);
     super("NodeCache", client, path, 0, options);
   }
 

@@ -1,4 +1,4 @@
-import { isNumber, type OptionsOf, options, string, typed } from "../../base/arguments/index.ts";
+import { checkNoSurplus, type OptionsOf, options, string, typed } from "../../base/arguments/index.ts";
 import { batches } from "../../base/batches.ts";
 import { Emitter } from "../../base/emitter.ts";
 import type { Client, GapEvent, WatchEvent } from "../../client/index.ts";
@@ -17,7 +17,10 @@ import type { CachedNode, CacheEvent, NodeOf, TypedNode } from "./cached-node.ts
 import { DECODE_WITH, typedNode } from "./node-decoder.ts";
 import { REPAIR, RefreshQueue } from "./refresh-queue.ts";
 
-const levels = typed<number>("a number of levels from 0", isNumber);
+const levels = typed<number>(
+  "a number of levels from 0",
+  (value) => value === Number.POSITIVE_INFINITY || (Number.isInteger(value) && (value as number) >= 0),
+);
 
 export const TREE_CACHE = options({
   /**
@@ -62,6 +65,7 @@ export class TreeCache<T = never> implements AsyncDisposable {
   readonly #refreshes = new RefreshQueue((error) => this.#events.emit({ type: "failed", error }));
 
   constructor(client: Client, path: string, options: TreeCacheOptions<T> = {}) {
+    checkNoSurplus("TreeCache", arguments, 3);
     checkClientAndPath("TreeCache", client, path);
     this.path = path;
     this.#client = client;
@@ -83,6 +87,7 @@ export class TreeCache<T = never> implements AsyncDisposable {
    * @throws MisuseError if the cache was already started
    */
   async start(options: WaitOptions = {}): Promise<this> {
+    checkNoSurplus("TreeCache.start", arguments, 1);
     const deadline = startDeadline(`filling the cache of ${this.path}`, options, "start");
     let isLoaded = false;
     const load = async (limit: Deadline): Promise<void> => {

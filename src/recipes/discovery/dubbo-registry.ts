@@ -1,4 +1,4 @@
-import { aFunction, nonEmptyString, oneOf, type Schema } from "../../base/arguments/index.ts";
+import { aFunction, checkNoSurplus, nonEmptyString, oneOf, type Schema } from "../../base/arguments/index.ts";
 import { queueMicrotask } from "../../base/real-time.ts";
 import type { Client } from "../../client/index.ts";
 import { childOf } from "../../protocol/path.ts";
@@ -26,6 +26,7 @@ export class DubboRegistry {
   readonly #options: ReportOptions;
 
   constructor(client: Client, root = "/dubbo", options: ReportOptions = {}) {
+    checkNoSurplus("DubboRegistry", arguments, 3);
     checkClientAndPath("DubboRegistry", client, root);
     this.#client = client;
     this.#root = root;
@@ -42,6 +43,7 @@ export class DubboRegistry {
     url: string,
     options: WaitOptions = {},
   ): Promise<PersistentNode> {
+    checkNoSurplus("DubboRegistry.register", arguments, 4);
     const provided = WAIT.validate(options, "DubboRegistry.register");
     const directory = this.#directory("DubboRegistry.register", service, kind);
     nonEmptyString.check(url, "DubboRegistry.register", "url");
@@ -65,6 +67,7 @@ export class DubboRegistry {
     listener: (urls: string[]) => void = () => {},
     options: WaitOptions = {},
   ): Promise<{ urls(): string[] } & AsyncDisposable> {
+    checkNoSurplus("DubboRegistry.follow", arguments, 4);
     const provided = WAIT.validate(options, "DubboRegistry.follow");
     aFunction.check(listener, "DubboRegistry.follow", "listener");
     const directory = this.#directory("DubboRegistry.follow", service, kind);

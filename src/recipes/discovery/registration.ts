@@ -1,4 +1,4 @@
-import { ifObject } from "../shared/argument-schemas.ts";
+import { checkNoSurplus } from "../../base/arguments/index.ts";
 import { startDeadline, type WaitOptions } from "../shared/deadline.ts";
 import type { InstanceNode } from "./instance-node.ts";
 import { CHANGES, type ServiceChanges, type ServiceInstance } from "./service-instance.ts";
@@ -35,12 +35,10 @@ export class Registration<T = unknown> implements AsyncDisposable {
   }
 
   /** Updates fields of the instance. Its name, id and type cannot be changed. */
-  update(changes: ServiceChanges<T>, options: WaitOptions | undefined): Promise<void>;
-  /** Updates them without a time limit. */
-  update(changes: ServiceChanges<T>): Promise<void>;
   async update(changes: ServiceChanges<T>, options: WaitOptions = {}): Promise<void> {
+    checkNoSurplus("Registration.update", arguments, 2);
     const before = this.#instance;
-    // The changes may be a copy of the whole instance, which deserves no warning.
+    // The changes may be a copy of the whole instance.
     const isCopy = FIXED.every(
       (field) => (changes as Partial<ServiceInstance> | null)?.[field] === before[field],
     );
@@ -49,7 +47,7 @@ export class Registration<T = unknown> implements AsyncDisposable {
       ([, value]) => value !== undefined,
     );
     const { node } = this.#znode;
-    const deadline = startDeadline(`updating ${node.path}`, ifObject(options) ?? {}, "Registration.update");
+    const deadline = startDeadline(`updating ${node.path}`, options, "Registration.update");
     const fields = Object.fromEntries(defined);
     const write = async (): Promise<void> => {
       const after = { ...this.#instance, ...fields };

@@ -2,8 +2,6 @@ import {
   anything,
   boolean,
   integer,
-  isIntegerText,
-  isNullish,
   listOf,
   type OptionsOf,
   oneOf,
@@ -11,10 +9,10 @@ import {
   parts,
   type Schema,
   string,
+  typed,
 } from "../../base/arguments/index.ts";
 import { MisuseError } from "../../client/index.ts";
 import { validatePath } from "../../protocol/path.ts";
-import { znodeName } from "../shared/argument-schemas.ts";
 
 /**
  * The lifetime of a registration. A `DYNAMIC` instance disappears with its session, while `STATIC` and `PERMANENT` ones
@@ -58,13 +56,13 @@ const uriSpec: Schema<UriSpec> = parts({
     "parts { value, variable }",
   ).required(),
 });
-// Other programs read these fields, and some use -1 for "no port".
-const port = integer({ from: 0, to: 65_535 }).tolerating(
-  (value) => Number.isInteger(value) || isIntegerText(value),
-);
-const address = string.tolerating(isNullish);
+/** Some programs use -1 for "no port". */
+const port = integer({ from: -1, to: 65_535 });
+/** Curator writes null if it finds no address. */
+const address = typed<string>("a string", (value) => value === null || string.issueOf(value) === undefined);
 /** A name with slashes is stored in deeper znodes, where {@link ServiceDiscovery.instances} does not look. */
-const storedName = znodeName.tolerating(
+const storedName = typed<string>(
+  "a znode's name, or a relative path",
   (value) => typeof value === "string" && value !== "" && validatePath(`/${value}`) === undefined,
 );
 
@@ -78,7 +76,7 @@ export const CHANGES = options({
   /** Any JSON value. Java programs expect an object with its class name in `@class`. Default: null. */
   payload: anything.default(null, "null"),
   /** The time of registration, in milliseconds since 1970. Default: now. */
-  registrationTimeUTC: integer().tolerating(Number.isFinite).defaultText("now"),
+  registrationTimeUTC: integer().defaultText("now"),
   /** A template for building the instance's URI, or null if there is none. Default: null. */
   uriSpec: uriSpec.orNull().default(null, "null"),
   /** False if the instance is registered but should not be used. Default: true. */

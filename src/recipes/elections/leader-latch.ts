@@ -1,4 +1,4 @@
-import { type OptionsOf, options, string } from "../../base/arguments/index.ts";
+import { checkNoSurplus, type OptionsOf, options, string } from "../../base/arguments/index.ts";
 import { Emitter } from "../../base/emitter.ts";
 import { type Client, ClosedError, MisuseError, type Zxid } from "../../client/index.ts";
 import { HOLD, type Hold } from "../holds/hold.ts";
@@ -49,6 +49,7 @@ export class LeaderLatch implements AsyncDisposable {
   #pendingLeads = 0;
 
   constructor(client: Client, path: string, options: LeaderLatchOptions = {}) {
+    checkNoSurplus("LeaderLatch", arguments, 3);
     checkClientAndPath("LeaderLatch", client, path);
     const { id, onSuspended, onError, onWarning } = LEADER_LATCH.read(options, "LeaderLatch");
     this.#lifecycle = new Lifecycle(client, `the leader latch of ${path}`, { onError, onWarning });
@@ -95,6 +96,7 @@ export class LeaderLatch implements AsyncDisposable {
    * @throws MisuseError if the latch was closed
    */
   async lead(options: WaitOptions = {}): Promise<Hold> {
+    checkNoSurplus("LeaderLatch.lead", arguments, 1);
     const deadline = startDeadline("the leadership", options, "LeaderLatch.lead");
     this.#pendingLeads++;
     this.#campaign.notifyDemand();

@@ -1,4 +1,4 @@
-import { aFunction, anything, type OptionsOf, options } from "../../base/arguments/index.ts";
+import { aFunction, anything, checkNoSurplus, type OptionsOf, options } from "../../base/arguments/index.ts";
 import type { Client } from "../../client/index.ts";
 import { znodeData } from "../../protocol/argument-schemas.ts";
 import { Contention } from "../holds/contention.ts";
@@ -10,13 +10,6 @@ import { Deadline, startDeadline, WAIT, type WaitOptions } from "../shared/deadl
 import { resumeAfterDenial } from "../shared/denials.ts";
 import { retryAcrossSessions, retryOverload } from "../shared/retry.ts";
 import { readStat } from "../shared/znode-calls.ts";
-
-/**
- * Lets a wrapper of `run` use the callback's result as a promise. The second signature makes the compiler ignore this
- * type when it infers that of a callback. An overload of `run` would instead lose `T` in generic wrappers.
- */
-// biome-ignore lint/suspicious/noExplicitAny: no other type accepts a synchronous callback and can be used as a promise
-type WrappedWork = ((hold: Hold) => any) & (<_>(hold: Hold) => any);
 
 /** @internal A symbol keeps the method out of the public names of a lock. */
 export const ACQUIRE_AS_STEP: unique symbol = Symbol("acquire as step");
@@ -69,6 +62,7 @@ export class Lock {
   readonly #owned = new Map<unknown, { hold: Promise<Hold> }>();
 
   constructor(client: Client, path: string, options: LockOptions = {}) {
+    checkNoSurplus("Lock", arguments, 3);
     checkClientAndPath("Lock", client, path);
     const { layout, data, onSuspended } = LOCK.read(options, "Lock");
     this.path = path;
@@ -89,6 +83,7 @@ export class Lock {
    * @throws DeadlineError, AbortedError, or the error that ended the client
    */
   async acquire(options: AcquireOptions = {}): Promise<Hold> {
+    checkNoSurplus("Lock.acquire", arguments, 1);
     const { owner, ...wait } = ACQUIRE.validate(options, "Lock.acquire");
     const deadline = new Deadline(`the lock ${this.path}`, wait);
     return owner === undefined ? this.#acquire(deadline) : this.#reenter(owner, deadline);
@@ -146,6 +141,7 @@ export class Lock {
 
   /** Acquires the lock if it is free. Resolves with undefined if another contender holds it or is waiting for it. */
   async tryAcquire(options: WaitOptions = {}): Promise<Hold | undefined> {
+    checkNoSurplus("Lock.tryAcquire", arguments, 1);
     const deadline = startDeadline(`the lock ${this.path}`, options, "Lock.tryAcquire");
     const place = await retryOverload(() => this.#contention.tryAcquire(deadline), deadline);
     return place === undefined ? undefined : new Hold(this.#client, place, this.#hold);
@@ -155,10 +151,8 @@ export class Lock {
    * Acquires the lock, calls `work`, and releases the lock even if `work` throws. Resolves with the result of `work`,
    * which must stop when `hold.signal` is aborted.
    */
-  async run<T>(
-    work: ((hold: Hold) => Promise<T> | T) | WrappedWork,
-    options: AcquireOptions = {},
-  ): Promise<T> {
+  async run<T>(work: (hold: Hold) => Promise<T> | T, options: AcquireOptions = {}): Promise<T> {
+    checkNoSurplus("Lock.run", arguments, 2);
     aFunction.check(work, "Lock.run", "work");
     const hold = await this.acquire(ACQUIRE.validate(options, "Lock.run"));
     try {
@@ -170,6 +164,7 @@ export class Lock {
 
   /** Resolves with each contender's `data` as a string: first the holder's, then the waiters' in order. */
   async contenders(options: WaitOptions = {}): Promise<string[]> {
+    checkNoSurplus("Lock.contenders", arguments, 1);
     const deadline = startDeadline(`the contenders of ${this.path}`, options, "Lock.contenders");
     return this.#contention.contenderTexts(deadline);
   }

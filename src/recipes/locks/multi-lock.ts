@@ -1,4 +1,4 @@
-import { listOf, type Schema } from "../../base/arguments/index.ts";
+import { checkNoSurplus, listOf, type Schema } from "../../base/arguments/index.ts";
 import type { Client } from "../../client/index.ts";
 import { znodePath } from "../../protocol/argument-schemas.ts";
 import type { Hold } from "../holds/hold.ts";
@@ -19,6 +19,7 @@ export class MultiLock {
   readonly #locks: readonly Lock[];
 
   constructor(client: Client, lockPaths: readonly string[], options: LockOptions = {}) {
+    checkNoSurplus("MultiLock", arguments, 3);
     aClient.check(client, "MultiLock", "client");
     paths.check(lockPaths, "MultiLock", "paths");
     LOCK.validate(options, "MultiLock");
@@ -27,12 +28,14 @@ export class MultiLock {
 
   /** Resolves with a {@link MultiHold} once all locks are held. On failure, the locks acquired so far are released. */
   async acquire(options: WaitOptions = {}): Promise<MultiHold> {
+    checkNoSurplus("MultiLock.acquire", arguments, 1);
     const deadline = startDeadline("the multi-lock", options, "MultiLock.acquire");
     return (await this.#acquireAll((lock) => lock[ACQUIRE_AS_STEP](deadline), deadline))!;
   }
 
   /** Acquires all locks if all are free. Otherwise resolves with undefined, without waiting. */
   async tryAcquire(options: WaitOptions = {}): Promise<MultiHold | undefined> {
+    checkNoSurplus("MultiLock.tryAcquire", arguments, 1);
     const deadline = startDeadline("the multi-lock", options, "MultiLock.tryAcquire");
     return this.#acquireAll((lock) => lock.tryAcquire(deadline.options), deadline);
   }

@@ -1,4 +1,4 @@
-import { type Complete, type Schema, typed } from "../../base/arguments/index.ts";
+import { type Complete, checkNoSurplus, type Schema, typed } from "../../base/arguments/index.ts";
 import type { Client } from "../../client/index.ts";
 import { parentOf } from "../../protocol/path.ts";
 import { Contention, type ContentionRules, contenderPrefix, nextLower } from "../holds/contention.ts";
@@ -42,6 +42,7 @@ export class ReadWriteLock {
   readonly #options: Complete<typeof LOCK.fields>;
 
   constructor(client: Client, path: string, options: LockOptions = {}) {
+    checkNoSurplus("ReadWriteLock", arguments, 3);
     checkClientAndPath("ReadWriteLock", client, path);
     this.path = path;
     this.#client = client;
@@ -50,11 +51,13 @@ export class ReadWriteLock {
 
   /** Acquires the read lock. Resolves with a {@link Hold} once no writer is ahead in the queue. */
   async acquireRead(options: WaitOptions = {}): Promise<Hold> {
+    checkNoSurplus("ReadWriteLock.acquireRead", arguments, 1);
     return this.#acquireRead(WAIT.validate(options, "ReadWriteLock.acquireRead"));
   }
 
   /** Acquires the write lock. Resolves with a {@link Hold} once no reader or writer is ahead in the queue. */
   async acquireWrite(options: WaitOptions = {}): Promise<Hold> {
+    checkNoSurplus("ReadWriteLock.acquireWrite", arguments, 1);
     return this.#acquire("write", nextLower, WAIT.validate(options, "ReadWriteLock.acquireWrite"));
   }
 
@@ -64,6 +67,7 @@ export class ReadWriteLock {
    * @throws LostError if the write lock was lost
    */
   async downgrade(write: Hold, options: WaitOptions = {}): Promise<Hold> {
+    checkNoSurplus("ReadWriteLock.downgrade", arguments, 2);
     aHold.check(write, "ReadWriteLock.downgrade", "write");
     const provided = WAIT.validate(options, "ReadWriteLock.downgrade");
     write.signal.throwIfAborted();

@@ -1,4 +1,4 @@
-import { type Complete, type OptionsOf, options } from "../../base/arguments/index.ts";
+import { type Complete, checkNoSurplus, type OptionsOf, options } from "../../base/arguments/index.ts";
 import { type Client, MisuseError } from "../../client/index.ts";
 import { ignoreCode, isCode } from "../../protocol/is-code.ts";
 import { childOf } from "../../protocol/path.ts";
@@ -59,6 +59,7 @@ export class Semaphore {
   readonly #guard: Lock;
 
   constructor(client: Client, path: string, options: SemaphoreOptions) {
+    checkNoSurplus("Semaphore", arguments, 3);
     checkClientAndPath("Semaphore", client, path);
     this.path = path;
     this.#client = client;
@@ -76,6 +77,7 @@ export class Semaphore {
 
   /** Waits for a free permit and resolves with a {@link Hold}, which the caller must release. */
   async acquire(options: WaitOptions = {}): Promise<Hold> {
+    checkNoSurplus("Semaphore.acquire", arguments, 1);
     const deadline = startDeadline(`the semaphore ${this.path}`, options, "Semaphore.acquire");
     return resumeAfterDenial(this.#client, deadline, () => this.#acquire(deadline));
   }
@@ -100,6 +102,7 @@ export class Semaphore {
    * also happen while another call is just taking a permit.
    */
   async tryAcquire(options: WaitOptions = {}): Promise<Hold | undefined> {
+    checkNoSurplus("Semaphore.tryAcquire", arguments, 1);
     const deadline = startDeadline(`the semaphore ${this.path}`, options, "Semaphore.tryAcquire");
     return retryOverload(() => this.#tryAcquire(deadline), deadline);
   }
@@ -149,6 +152,7 @@ export class Semaphore {
 
   /** Resolves with the number of permits currently held. */
   async held(options: WaitOptions = {}): Promise<number> {
+    checkNoSurplus("Semaphore.held", arguments, 1);
     return this.#count(startDeadline(`the leases of ${this.path}`, options, "Semaphore.held"));
   }
 

@@ -1,4 +1,4 @@
-import { type OptionsOf, oneOf, options } from "../../base/arguments/index.ts";
+import { checkNoSurplus, type OptionsOf, oneOf, options } from "../../base/arguments/index.ts";
 import { type Client, type Data, MisuseError, ZooKeeperError } from "../../client/index.ts";
 import { znodeData } from "../../protocol/argument-schemas.ts";
 import { childOf } from "../../protocol/path.ts";
@@ -44,6 +44,7 @@ export class GroupMember implements AsyncDisposable {
 
   /** @param id a name that is unique in the group, or undefined to observe the group without joining it */
   constructor(client: Client, path: string, id: string | undefined, options: GroupMemberOptions = {}) {
+    checkNoSurplus("GroupMember", arguments, 4);
     checkClientAndPath("GroupMember", client, path);
     if (id !== undefined) znodeName.check(id, "GroupMember", "id");
     const { payload, onForeign, onError, onWarning } = GROUP_MEMBER.read(options, "GroupMember");
@@ -61,6 +62,7 @@ export class GroupMember implements AsyncDisposable {
 
   /** Joins the group. Resolves once this process is a member and has loaded the member list. */
   async start(options: WaitOptions = {}): Promise<this> {
+    checkNoSurplus("GroupMember.start", arguments, 1);
     const deadline = startDeadline(`joining ${this.path}`, options, "GroupMember.start");
     try {
       if (this.#isMember) await this.#node[OPEN](deadline);
@@ -87,6 +89,7 @@ export class GroupMember implements AsyncDisposable {
    * @throws MisuseError if this instance only observes the group
    */
   async setPayload(payload: Data, options: WaitOptions = {}): Promise<void> {
+    checkNoSurplus("GroupMember.setPayload", arguments, 2);
     znodeData.check(payload, "GroupMember.setPayload", "payload");
     if (!this.#isMember) throw new MisuseError("GroupMember.setPayload: an observer (no id) has no payload");
     await this.#node.setData(payload, WAIT.validate(options, "GroupMember.setPayload"));

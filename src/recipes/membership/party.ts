@@ -1,4 +1,4 @@
-import { type OptionsOf, oneOf, options, string } from "../../base/arguments/index.ts";
+import { checkNoSurplus, type OptionsOf, oneOf, options, string } from "../../base/arguments/index.ts";
 import type { Client } from "../../client/index.ts";
 import { childOf } from "../../protocol/path.ts";
 import { checkClientAndPath, znodeName } from "../shared/argument-schemas.ts";
@@ -41,6 +41,7 @@ export class Party implements AsyncDisposable {
   readonly #node: PersistentNode;
 
   constructor(client: Client, path: string, options: PartyOptions = {}) {
+    checkNoSurplus("Party", arguments, 3);
     checkClientAndPath("Party", client, path);
     const { identifier, kind, onError, onWarning } = PARTY.read(options, "Party");
     if (kind === "shallow" && identifier !== "") znodeName.check(identifier, "Party", "identifier");
@@ -58,6 +59,7 @@ export class Party implements AsyncDisposable {
 
   /** Joins the party and resolves once this member is listed. It rejoins automatically after a session expiry. */
   async join(options: WaitOptions = {}): Promise<this> {
+    checkNoSurplus("Party.join", arguments, 1);
     await this.#node[OPEN](startDeadline(`joining ${this.path}`, options, "Party.join"));
     return this;
   }
@@ -73,6 +75,7 @@ export class Party implements AsyncDisposable {
 
   /** Resolves with the identifiers of all members, in no particular order. */
   async members(options: WaitOptions = {}): Promise<string[]> {
+    checkNoSurplus("Party.members", arguments, 1);
     const deadline = startDeadline(`the party ${this.path}`, options, "Party.members");
     const names = (await childrenIfExists(this.#client, this.path, deadline)) ?? [];
     if (this.#isShallow) return names.map((name) => name.slice(GUID_LENGTH + 1));

@@ -1,4 +1,4 @@
-import { type OptionsOf, oneOf, options } from "../../base/arguments/index.ts";
+import { checkNoSurplus, type OptionsOf, oneOf, options } from "../../base/arguments/index.ts";
 import { AbortedError, type Client, type Data, DeadlineError } from "../../client/index.ts";
 import { aclEntries, znodeData } from "../../protocol/argument-schemas.ts";
 import { checkClientAndPath, ownData } from "../shared/argument-schemas.ts";
@@ -58,6 +58,7 @@ export class PersistentNode implements AsyncDisposable {
   readonly #lastingWrites = new Set<Promise<void>>();
 
   constructor(client: Client, path: string, options: PersistentNodeOptions = {}) {
+    checkNoSurplus("PersistentNode", arguments, 3);
     checkClientAndPath("PersistentNode", client, path);
     const settings = PERSISTENT_NODE.read(options, "PersistentNode");
     this.path = path;
@@ -75,6 +76,7 @@ export class PersistentNode implements AsyncDisposable {
    * @throws MisuseError if this node was already started
    */
   async start(options: WaitOptions = {}): Promise<this> {
+    checkNoSurplus("PersistentNode.start", arguments, 1);
     const deadline = startDeadline(`creating ${this.path}`, options, "PersistentNode.start");
     this.#znode.isDataInitial = true;
     try {
@@ -123,6 +125,7 @@ export class PersistentNode implements AsyncDisposable {
 
   /** Resolves once the znode exists, as far as this process knows. It resumes a start that timed out or was aborted. */
   async created(options: WaitOptions = {}): Promise<void> {
+    checkNoSurplus("PersistentNode.created", arguments, 1);
     const deadline = startDeadline(`creating ${this.path}`, options, "PersistentNode.created");
     const exists = () => this.#lifecycle.waitForWork(() => this.#znode.exists || undefined, deadline);
     if (!this.#znode.isLeftInPlace) await this.#whileStarted(deadline, exists);
@@ -130,6 +133,7 @@ export class PersistentNode implements AsyncDisposable {
 
   /** Replaces the znode's data. The new data is also used whenever the znode is recreated. */
   async setData(data: Data, options: WaitOptions = {}): Promise<void> {
+    checkNoSurplus("PersistentNode.setData", arguments, 2);
     znodeData.check(data, "PersistentNode.setData", "data");
     const deadline = startDeadline(`setting ${this.path}`, options, "PersistentNode.setData");
     const znode = this.#znode;

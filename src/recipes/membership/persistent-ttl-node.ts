@@ -1,5 +1,6 @@
 import {
   type Complete,
+  checkNoSurplus,
   integer,
   type OptionsOf,
   oneOf,
@@ -78,6 +79,7 @@ export class PersistentTtlNode implements AsyncDisposable {
   #isTwinReported = false;
 
   constructor(client: Client, path: string, options: PersistentTtlNodeOptions) {
+    checkNoSurplus("PersistentTtlNode", arguments, 3);
     checkClientAndPath("PersistentTtlNode", client, path);
     this.path = path;
     this.#client = client;
@@ -91,6 +93,7 @@ export class PersistentTtlNode implements AsyncDisposable {
    * @throws KeeperError UNIMPLEMENTED if TTL znodes are not enabled on the servers
    */
   async start(options: WaitOptions = {}): Promise<this> {
+    checkNoSurplus("PersistentTtlNode.start", arguments, 1);
     const deadline = startDeadline(`creating ${this.path}`, options, "PersistentTtlNode.start");
     if (this.#lifecycle.state === "closed") {
       const closed = this.#closed!;

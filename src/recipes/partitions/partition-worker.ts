@@ -2,6 +2,7 @@ import { Buffer } from "node:buffer";
 import { hostname } from "node:os";
 import {
   callable,
+  checkNoSurplus,
   duration,
   listOf,
   nonEmptyString,
@@ -89,6 +90,7 @@ export class PartitionWorker implements AsyncDisposable {
 
   /** @throws MisuseError if the partitions take more than 900,000 bytes as JSON */
   constructor(client: Client, path: string, options: PartitionWorkerOptions) {
+    checkNoSurplus("PartitionWorker", arguments, 3);
     checkClientAndPath("PartitionWorker", client, path);
     const settings = PARTITION_WORKER.read(options, "PartitionWorker");
     const host = hostname();
@@ -132,6 +134,7 @@ export class PartitionWorker implements AsyncDisposable {
    * @throws MisuseError if this worker was already started
    */
   async start(options: WaitOptions = {}): Promise<this> {
+    checkNoSurplus("PartitionWorker.start", arguments, 1);
     const deadline = startDeadline(`joining ${this.path}`, options, "PartitionWorker.start");
     const { lifecycle } = this.#context;
     let candidacy: Promise<void> | undefined;

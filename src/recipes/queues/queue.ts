@@ -1,4 +1,11 @@
-import { integer, type OptionsOf, oneOf, options, type Schema } from "../../base/arguments/index.ts";
+import {
+  checkNoSurplus,
+  integer,
+  type OptionsOf,
+  oneOf,
+  options,
+  type Schema,
+} from "../../base/arguments/index.ts";
 import type { Client } from "../../client/index.ts";
 import { checkClientAndPath } from "../shared/argument-schemas.ts";
 import type { WaitOptions } from "../shared/deadline.ts";
@@ -53,6 +60,7 @@ export class Queue<T = Uint8Array, Input = Uninferred<T>> {
   readonly #items: ItemStore<T>;
 
   constructor(client: Client, path: string, options: QueueOptions<T, Input> = {}) {
+    checkNoSurplus("Queue", arguments, 3);
     checkClientAndPath("Queue", client, path);
     this.path = path;
     const { layout, ...values } = QUEUE.read(options, "Queue");
@@ -66,21 +74,25 @@ export class Queue<T = Uint8Array, Input = Uninferred<T>> {
 
   /** Appends an item; resolves with its path. */
   async put(data: Item<Input> | Storable<T, Input>, options: PutOptions = {}): Promise<string> {
+    checkNoSurplus("Queue.put", arguments, 2);
     return this.#items.put("Queue.put", data, KAZOO_PRIORITY, PUT.validate(options, "Queue.put"));
   }
 
   /** Removes the first item and resolves with it, waiting for an item if the queue is empty. */
   async take(options: TakeOptions = {}): Promise<T> {
+    checkNoSurplus("Queue.take", arguments, 1);
     return this.#items.take(TAKE.validate(options, "Queue.take"));
   }
 
   /** Removes the first item and resolves with it, or with undefined if the queue is empty. */
   async poll(options: TakeOptions = {}): Promise<T | undefined> {
+    checkNoSurplus("Queue.poll", arguments, 1);
     return this.#items.poll(TAKE.validate(options, "Queue.poll"));
   }
 
   /** Resolves with the number of items in the queue. */
   async size(options: WaitOptions = {}): Promise<number> {
+    checkNoSurplus("Queue.size", arguments, 1);
     return this.#items.size("Queue.size", this.path, options);
   }
 }
@@ -115,6 +127,7 @@ export class PriorityQueue<T = Uint8Array, Input = Uninferred<T>> {
   readonly #items: ItemStore<T>;
 
   constructor(client: Client, path: string, options: PriorityQueueOptions<T, Input> = {}) {
+    checkNoSurplus("PriorityQueue", arguments, 3);
     checkClientAndPath("PriorityQueue", client, path);
     const { layout, ...values } = PRIORITY_QUEUE.read(options, "PriorityQueue");
     this.path = path;
@@ -136,22 +149,26 @@ export class PriorityQueue<T = Uint8Array, Input = Uninferred<T>> {
     priority: number,
     options: PutOptions = {},
   ): Promise<string> {
+    checkNoSurplus("PriorityQueue.put", arguments, 3);
     this.#priorities.check(priority, "PriorityQueue.put", "priority");
     return this.#items.put("PriorityQueue.put", data, priority, PUT.validate(options, "PriorityQueue.put"));
   }
 
   /** Removes the first item and resolves with it, waiting for an item if the queue is empty. */
   async take(options: TakeOptions = {}): Promise<T> {
+    checkNoSurplus("PriorityQueue.take", arguments, 1);
     return this.#items.take(TAKE.validate(options, "PriorityQueue.take"));
   }
 
   /** Removes the first item and resolves with it, or with undefined if the queue is empty. */
   async poll(options: TakeOptions = {}): Promise<T | undefined> {
+    checkNoSurplus("PriorityQueue.poll", arguments, 1);
     return this.#items.poll(TAKE.validate(options, "PriorityQueue.poll"));
   }
 
   /** Resolves with the number of items in the queue. */
   async size(options: WaitOptions = {}): Promise<number> {
+    checkNoSurplus("PriorityQueue.size", arguments, 1);
     return this.#items.size("PriorityQueue.size", this.path, options);
   }
 }

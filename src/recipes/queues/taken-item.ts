@@ -1,3 +1,4 @@
+import { checkNoSurplus } from "../../base/arguments/index.ts";
 import {
   type CallOptions,
   type Client,
@@ -69,6 +70,7 @@ export class TakenItem<T = Uint8Array> implements AsyncDisposable {
    *   gone. Either this call or another consumer removed it.
    */
   async consume(options: WaitOptions = {}): Promise<boolean> {
+    checkNoSurplus("TakenItem.consume", arguments, 1);
     return this.consumeWith([], startDeadline(`consuming ${this.path}`, options, "TakenItem.consume"));
   }
 

@@ -1,4 +1,4 @@
-import { aFunction, string } from "../../base/arguments/index.ts";
+import { aFunction, checkNoSurplus, string } from "../../base/arguments/index.ts";
 import { type Client, ClosedError, MisuseError } from "../../client/index.ts";
 import { childOf } from "../../protocol/path.ts";
 import type { Hold } from "../holds/hold.ts";
@@ -41,6 +41,7 @@ export class CronCoordinator implements AsyncDisposable {
   #isClosed = false;
 
   constructor(client: Client, path: string, options: ScheduledJobOptions = {}) {
+    checkNoSurplus("CronCoordinator", arguments, 3);
     checkClientAndPath("CronCoordinator", client, path);
     this.path = path;
     this.#client = client;

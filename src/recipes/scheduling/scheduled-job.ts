@@ -3,6 +3,7 @@ import { types } from "node:util";
 import {
   aFunction,
   type Complete,
+  checkNoSurplus,
   duration,
   integer,
   nonEmptyString,
@@ -111,6 +112,7 @@ export class ScheduledJob implements AsyncDisposable {
   #hasFailed: boolean | undefined;
 
   constructor(client: Client, path: string, options: ScheduledJobOptions = {}) {
+    checkNoSurplus("ScheduledJob", arguments, 3);
     checkClientAndPath("ScheduledJob", client, path);
     this.path = path;
     this.#client = client;
@@ -129,6 +131,7 @@ export class ScheduledJob implements AsyncDisposable {
     work: (hold: Hold) => T,
     options: WaitOptions = {},
   ): Promise<RunResult<Awaited<T>>> {
+    checkNoSurplus("ScheduledJob.run", arguments, 3);
     dueTime.check(due, "ScheduledJob.run", "due");
     aFunction.check(work, "ScheduledJob.run", "work");
     const run = await this[BEGIN](
@@ -183,6 +186,7 @@ export class ScheduledJob implements AsyncDisposable {
 
   /** Resolves with the times, machine and outcome of the latest run on any machine, or with undefined if there is none. */
   async lastRun(options: WaitOptions = {}): Promise<JobRun | undefined> {
+    checkNoSurplus("ScheduledJob.lastRun", arguments, 1);
     const deadline = startDeadline(`reading the last run of ${this.path}`, options, "ScheduledJob.lastRun");
     return this.#lifecycle.call(deadline, (limit) => this.#retry(() => this.#store.lastRun(limit), limit));
   }

@@ -1,4 +1,13 @@
-import { integer, isBytes, mustBe, oneOf, options, Schema, typed } from "../../base/arguments/index.ts";
+import {
+  checkNoSurplus,
+  integer,
+  isBytes,
+  mustBe,
+  oneOf,
+  options,
+  Schema,
+  typed,
+} from "../../base/arguments/index.ts";
 import type { Client } from "../../client/index.ts";
 import { type Data, znodePath } from "../../protocol/argument-schemas.ts";
 import { validatePath } from "../../protocol/path.ts";
@@ -55,14 +64,10 @@ export function ownData<D extends Data>(data: D): D {
 const NONE = options({});
 
 /**
- * Checks the arguments after the path of a recipe that has no options. An options object is ignored.
- * @throws MisuseError if there is anything else
+ * Checks the arguments after the path of a recipe that has no options.
+ * @throws MisuseError if there is an option or another argument
  */
 export function checkNoOptions(call: string, rest: readonly unknown[]): void {
   NONE.validate(rest[0], call);
-}
-
-/** As a callback of `map` or `forEach`, a method receives an index or a key in place of its options. */
-export function ifObject<Options>(options: Options): Options | undefined {
-  return typeof options === "object" && options !== null ? options : undefined;
+  checkNoSurplus(call, rest, 1);
 }

@@ -20,7 +20,7 @@ export class PathMap<V> {
   }
 }
 
-/** A test's stub and a client of an earlier release have no key. */
+/** A test's stub has no key. */
 function keyOf(client: Client): object {
   return client.connectionKey ?? client;
 }

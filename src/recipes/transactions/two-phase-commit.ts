@@ -1,4 +1,4 @@
-import { listOf, oneOf, type Schema } from "../../base/arguments/index.ts";
+import { checkNoSurplus, listOf, oneOf, type Schema } from "../../base/arguments/index.ts";
 import {
   AbortedError,
   type CallOptions,
@@ -80,6 +80,7 @@ export class TwoPhaseCommit {
    * @throws KeeperError NODEEXISTS if a transaction already exists at this path
    */
   async begin(sites: readonly string[], data: Data = "", options: WaitOptions = {}): Promise<void> {
+    checkNoSurplus("TwoPhaseCommit.begin", arguments, 3);
     sitesKind.check(sites, "TwoPhaseCommit.begin", "sites");
     if (sites.length === 0)
       throw new MisuseError("TwoPhaseCommit.begin: a transaction needs at least one site");
@@ -98,6 +99,7 @@ export class TwoPhaseCommit {
 
   /** Resolves with the proposal that the coordinator passed to {@link begin}. A site calls this before voting. */
   async proposal(options: WaitOptions = {}): Promise<Uint8Array> {
+    checkNoSurplus("TwoPhaseCommit.proposal", arguments, 1);
     const deadline = startDeadline(`reading ${this.path}`, options, "TwoPhaseCommit.proposal");
     const { data } = await readZnode(this.#client, this.path, deadline);
     this.#guard.bind();
@@ -109,6 +111,7 @@ export class TwoPhaseCommit {
    * @throws MisuseError if the site has already voted differently
    */
   async vote(site: string, vote: Vote, options: WaitOptions = {}): Promise<void> {
+    checkNoSurplus("TwoPhaseCommit.vote", arguments, 3);
     znodeName.check(site, "TwoPhaseCommit.vote", "site");
     aVote.check(vote, "TwoPhaseCommit.vote", "vote");
     const deadline = startDeadline(`voting in ${this.path}`, options, "TwoPhaseCommit.vote");
@@ -135,6 +138,7 @@ export class TwoPhaseCommit {
    * @throws MisuseError if the path has no sites
    */
   async decide(options: WaitOptions = {}): Promise<Vote> {
+    checkNoSurplus("TwoPhaseCommit.decide", arguments, 1);
     const deadline = startDeadline(`the votes of ${this.path}`, options, "TwoPhaseCommit.decide");
     const client = this.#client;
     const count = new VoteCount(client, this.path);
@@ -174,6 +178,7 @@ export class TwoPhaseCommit {
 
   /** Waits for the coordinator's decision and resolves with it. A site calls this after voting. */
   async outcome(options: WaitOptions = {}): Promise<Vote> {
+    checkNoSurplus("TwoPhaseCommit.outcome", arguments, 1);
     const deadline = startDeadline(`the outcome of ${this.path}`, options, "TwoPhaseCommit.outcome");
     const decision = await waitFor(this.#client, deadline, async (wakeup) => {
       const stat = await readStat(this.#client, childOf(this.path, DECISION), deadline, wakeup);
@@ -185,6 +190,7 @@ export class TwoPhaseCommit {
 
   /** Deletes the transaction's znodes. Call it after all sites have acted on the decision. */
   async forget(options: WaitOptions = {}): Promise<void> {
+    checkNoSurplus("TwoPhaseCommit.forget", arguments, 1);
     const deadline = startDeadline(`forgetting ${this.path}`, options, "TwoPhaseCommit.forget");
     const transaction = await this.#identify("forget", this.path, deadline);
     if (transaction !== undefined) await deleteSubtree(this.#client, transaction, deadline);

@@ -1,4 +1,4 @@
-import { aFunction, type OptionsOf, options } from "../../base/arguments/index.ts";
+import { aFunction, checkNoSurplus, type OptionsOf, options } from "../../base/arguments/index.ts";
 import type { Client } from "../../client/index.ts";
 import { bigint, checkClientAndPath } from "../shared/argument-schemas.ts";
 import { startDeadline, WAIT, type WaitOptions } from "../shared/deadline.ts";
@@ -24,6 +24,7 @@ export class AtomicLong {
   readonly #value: SharedValue<bigint>;
 
   constructor(client: Client, path: string, options: AtomicLongOptions = {}) {
+    checkNoSurplus("AtomicLong", arguments, 3);
     checkClientAndPath("AtomicLong", client, path);
     const { initial } = ATOMIC_LONG.read(options, "AtomicLong");
     this.path = path;
@@ -32,6 +33,7 @@ export class AtomicLong {
 
   /** Resolves with the number as the connected server sees it. Creates the znode if it is missing. */
   async get(options: WaitOptions = {}): Promise<bigint> {
+    checkNoSurplus("AtomicLong.get", arguments, 1);
     return (await this.#value.get(WAIT.validate(options, "AtomicLong.get"))).value;
   }
 
@@ -41,28 +43,33 @@ export class AtomicLong {
    * @throws ConnectionError with `outcome: "unknown"` if the write may or may not have been applied
    */
   async set(value: bigint, options: WaitOptions = {}): Promise<void> {
+    checkNoSurplus("AtomicLong.set", arguments, 2);
     bigint.check(value, "AtomicLong.set", "value");
     await this.#value.set(value, WAIT.validate(options, "AtomicLong.set"));
   }
 
   /** Atomically adds `step` and resolves with the old and new values. Fails in the same cases as {@link update}. */
   async add(step: bigint, options: WaitOptions = {}): Promise<Counted<bigint>> {
+    checkNoSurplus("AtomicLong.add", arguments, 2);
     bigint.check(step, "AtomicLong.add", "step");
     return this.#update((value) => value + step, WAIT.validate(options, "AtomicLong.add"));
   }
 
   /** Atomically adds 1 and resolves with the old and new values. */
   async increment(options: WaitOptions = {}): Promise<Counted<bigint>> {
+    checkNoSurplus("AtomicLong.increment", arguments, 1);
     return this.#update((value) => value + 1n, WAIT.validate(options, "AtomicLong.increment"));
   }
 
   /** Atomically subtracts 1 and resolves with the old and new values. */
   async decrement(options: WaitOptions = {}): Promise<Counted<bigint>> {
+    checkNoSurplus("AtomicLong.decrement", arguments, 1);
     return this.#update((value) => value - 1n, WAIT.validate(options, "AtomicLong.decrement"));
   }
 
   /** Sets the number to `value` if it currently equals `expected`. Resolves with whether it was set. */
   async compareAndSet(expected: bigint, value: bigint, options: WaitOptions = {}): Promise<boolean> {
+    checkNoSurplus("AtomicLong.compareAndSet", arguments, 3);
     bigint.check(expected, "AtomicLong.compareAndSet", "expected");
     bigint.check(value, "AtomicLong.compareAndSet", "value");
     const deadline = startDeadline(`setting ${this.path}`, options, "AtomicLong.compareAndSet");
@@ -80,6 +87,7 @@ export class AtomicLong {
    * @throws ConnectionError with `outcome: "unknown"` if the reply was lost and the version has changed since
    */
   async update(change: (value: bigint) => bigint, options: WaitOptions = {}): Promise<Counted<bigint>> {
+    checkNoSurplus("AtomicLong.update", arguments, 2);
     aFunction.check(change, "AtomicLong.update", "change");
     const checked = (value: bigint): bigint => {
       const changed = change(value);

@@ -1,4 +1,4 @@
-import { type OptionsOf, oneOf, options } from "../../base/arguments/index.ts";
+import { checkNoSurplus, type OptionsOf, oneOf, options } from "../../base/arguments/index.ts";
 import { type Client, MisuseError } from "../../client/index.ts";
 import { checkClientAndPath, number } from "../shared/argument-schemas.ts";
 import type { ValueCodec } from "../shared/codecs.ts";
@@ -98,6 +98,7 @@ export class Counter {
   readonly #value: SharedValue<number>;
 
   constructor(client: Client, path: string, options: CounterOptions = {}) {
+    checkNoSurplus("Counter", arguments, 3);
     checkClientAndPath("Counter", client, path);
     const { initial, layout } = COUNTER.read(options, "Counter");
     this.path = path;
@@ -106,6 +107,7 @@ export class Counter {
 
   /** Resolves with the count as the connected server sees it. Creates the znode if it is missing. */
   async get(options: WaitOptions = {}): Promise<number> {
+    checkNoSurplus("Counter.get", arguments, 1);
     return (await this.#value.get(WAIT.validate(options, "Counter.get"))).value;
   }
 
@@ -114,6 +116,7 @@ export class Counter {
    * @throws ConnectionError with `outcome: "unknown"` if the reply was lost and the version has changed since
    */
   async add(step: number, options: WaitOptions = {}): Promise<Counted> {
+    checkNoSurplus("Counter.add", arguments, 2);
     number.check(step, "Counter.add", "step");
     const provided = WAIT.validate(options, "Counter.add");
     const { before, after } = await this.#value.update((value) => sumOf(value, step), provided);
@@ -122,6 +125,7 @@ export class Counter {
 
   /** Sets the count unconditionally. */
   async set(value: number, options: WaitOptions = {}): Promise<void> {
+    checkNoSurplus("Counter.set", arguments, 2);
     number.check(value, "Counter.set", "value");
     await this.#value.set(value, WAIT.validate(options, "Counter.set"));
   }

@@ -1,4 +1,4 @@
-import { aFunction, bytes, isText, type Schema } from "../../base/arguments/index.ts";
+import { aFunction, bytes, checkNoSurplus, type Schema, string } from "../../base/arguments/index.ts";
 import { queueMicrotask } from "../../base/real-time.ts";
 import { type Client, type Data, type GetResult, MisuseError, type Stat } from "../../client/index.ts";
 import { version, znodeData } from "../../protocol/argument-schemas.ts";
@@ -33,7 +33,7 @@ export interface Versioned<T> {
 }
 
 /** A codec may return text, such as that of `JSON.stringify`. Undefined is rejected, because it would erase the value. */
-const encoded: Schema<Uint8Array> = bytes.tolerating((value) => value === null || isText(value));
+const encoded: Schema<Data> = bytes.or(string);
 
 /** Computes a new value from the current one. After a conflicting write it is called again with the newer value. */
 export type Change<T, Input = Uninferred<T>> = (value: T) => T | Input;
@@ -78,6 +78,7 @@ export class SharedValue<T = Uint8Array, Input = Uninferred<T>> implements Async
     initial: T | Input,
     codec: ValueCodec<T> | ValueOptions<T, Input> = RAW as unknown as ValueCodec<T>,
   ) {
+    checkNoSurplus("SharedValue", arguments, 4);
     checkClientAndPath("SharedValue", client, path);
     if (isOptions(codec)) {
       const provided = VALUES.validate(codec, "SharedValue");
@@ -93,11 +94,13 @@ export class SharedValue<T = Uint8Array, Input = Uninferred<T>> implements Async
 
   /** Resolves with the value and version as the connected server sees them. Creates the znode if it is missing. */
   async get(options: WaitOptions = {}): Promise<Versioned<T>> {
+    checkNoSurplus("SharedValue.get", arguments, 1);
     return this.#read(startDeadline(`reading ${this.path}`, options, "SharedValue.get"));
   }
 
   /** Sets the value if the znode still has the version `expected`. Resolves with whether it was set. */
   async trySet(value: Storable<T, Input>, expected: number, options: WaitOptions = {}): Promise<boolean> {
+    checkNoSurplus("SharedValue.trySet", arguments, 3);
     version.check(expected, "SharedValue.trySet", "version");
     const deadline = startDeadline(`setting ${this.path}`, options, "SharedValue.trySet");
     const data = this.#encoded(value);
@@ -114,6 +117,7 @@ export class SharedValue<T = Uint8Array, Input = Uninferred<T>> implements Async
 
   /** Sets the value unconditionally and resolves with it and its new version. */
   async set(value: Storable<T, Input>, options: WaitOptions = {}): Promise<Versioned<T>> {
+    checkNoSurplus("SharedValue.set", arguments, 2);
     const deadline = startDeadline(`setting ${this.path}`, options, "SharedValue.set");
     const data = this.#encoded(value);
     if (data instanceof Promise) await deadline.until(data);
@@ -130,6 +134,7 @@ export class SharedValue<T = Uint8Array, Input = Uninferred<T>> implements Async
     change: Change<T, Input>,
     options: WaitOptions = {},
   ): Promise<{ readonly before: Versioned<T>; readonly after: Versioned<T> }> {
+    checkNoSurplus("SharedValue.update", arguments, 2);
     aFunction.check(change, "SharedValue.update", "change");
     const deadline = startDeadline(`changing ${this.path}`, options, "SharedValue.update");
     return this.#update(change, deadline);
@@ -164,6 +169,7 @@ export class SharedValue<T = Uint8Array, Input = Uninferred<T>> implements Async
     listener: (value: Versioned<T>) => void,
     options: ErrorOptions = {},
   ): Promise<() => Promise<void>> {
+    checkNoSurplus("SharedValue.watch", arguments, 2);
     aFunction.check(listener, "SharedValue.watch", "listener");
     const onError = ERRORS.validate(options, "SharedValue.watch").onError ?? this.#errors.onError;
     const what = `watching ${this.path}`;

@@ -7,16 +7,13 @@ import { clockStepDetector } from "../tls/clock-step.ts";
 import { pemText } from "../tls/stores/pem.ts";
 import { hasUnfinishedBlock } from "../tls/stores/pem-markers.ts";
 import { type ClientTls, openClientTls } from "./client-tls.ts";
-import { TLS_FILES, type TlsConnectionOptions } from "./dial-options.ts";
+import { SAME_PURPOSE, TLS_FILES, type TlsConnectionOptions } from "./dial-options.ts";
 import { withNamedFiles } from "./named-files.ts";
 
 /** How long a connection waits for new contents before it uses the last good ones. */
 const WAIT_MS = 500;
 /** After this time a read counts as failed, and the next connection starts another. */
 const READ_MS_MAX = 30_000;
-
-const EMPTY_CA =
-  "the TLS option ca is empty, so the system's CAs are trusted. Leave it out if that is intended";
 
 const SOURCES = new WeakMap<TlsConnectionOptions, TlsSource>();
 
@@ -97,7 +94,6 @@ class TlsSource {
       return this.#latest.opened;
     checkComplete(contents, this.#options, this.#good === undefined);
     if (this.#good !== undefined) checkRestrictions(contents, this.#good.options);
-    if (this.#latest === undefined && trustsSystemUnasked(contents)) this.#warn(EMPTY_CA);
     const opened = withNamedFiles(contents)
       .then(openClientTls)
       .then((tls) => {
@@ -129,7 +125,8 @@ async function contentsOf({ load, warn: _, ...given }: TlsConnectionOptions): Pr
   const contents: Record<string, unknown> = { ...options };
   for (const name of TLS_FILES) {
     const file = files[`${name}File`];
-    if (file === undefined || REPLACED_BY[name].some((other) => options[other] !== undefined)) continue;
+    // The contents from `load` replace a given file, and commands pass the names of the files that they have read.
+    if (file === undefined || SAME_PURPOSE[name].some((other) => options[other] !== undefined)) continue;
     const bytes = await readFile(file).catch((error: NodeJS.ErrnoException) => {
       if (shownPath(file) === file) throw error;
       // The system's error has the name in its message, its stack and its `path`.
@@ -144,25 +141,7 @@ async function contentsOf({ load, warn: _, ...given }: TlsConnectionOptions): Pr
   return contents;
 }
 
-type FileName = (typeof TLS_FILES)[number];
-
-/** The contents that make each file unnecessary. A program that reads its files itself may pass their names along. */
-const REPLACED_BY: Readonly<Record<FileName, readonly FileName[]>> = {
-  ca: ["ca", "trustStore"],
-  trustStore: ["ca", "trustStore"],
-  cert: ["cert", "pfx", "keyStore"],
-  key: ["key", "pfx", "keyStore"],
-  pfx: ["key", "pfx", "keyStore"],
-  keyStore: ["key", "pfx", "keyStore"],
-  crl: ["crl"],
-};
-
 const PEM_ONLY: readonly string[] = ["ca", "cert", "key"];
-
-/** Programs pass an empty text for an unset variable, so it cannot be an error. It may also come from an empty file. */
-function trustsSystemUnasked({ ca, trustStore, server }: TlsConnectionOptions): boolean {
-  return ca === "" && trustStore === undefined && server !== "unverified";
-}
 
 /** A source that has lost a field would make the client trust the system's CAs, or revoked certificates. */
 function checkRestrictions(contents: TlsConnectionOptions, good: TlsConnectionOptions): void {

@@ -1,4 +1,4 @@
-// Uses of the recipes' types that compiled with a release. The functions are only compiled, never run.
+// Uses of the recipes' types that the manual describes. The functions are only compiled, never run.
 import type { Client } from "menagerie";
 import {
   type Change,
@@ -6,7 +6,6 @@ import {
   LockingQueue,
   PriorityQueue,
   Queue,
-  ServiceDiscovery,
   SharedValue,
   textCodec,
   type ValueCodec,
@@ -36,7 +35,6 @@ export function codecsTakeTheTypeOfTheInitialValue(): void {
   new SharedValue(zk, "/a", null, { schema }).set(null);
 }
 
-/** The advice of the upgrade notes. */
 export function typesAreNamed(): void {
   new SharedValue<string[]>(zk, "/a", [], jsonCodec()).set(["a"]);
   new SharedValue<Mail | null>(zk, "/a", null, jsonCodec()).set(mail);
@@ -70,45 +68,12 @@ export function outputIsWritten(): void {
   new Queue(zk, "/a", dates).put(new Date());
 }
 
-type OutputOf<R> =
-  R extends WorkerQueue<infer T>
-    ? T
-    : R extends Queue<infer T>
-      ? T
-      : R extends PriorityQueue<infer T>
-        ? T
-        : R extends LockingQueue<infer T>
-          ? T
-          : R extends SharedValue<infer T>
-            ? T
-            : R extends ServiceDiscovery<infer T>
-              ? T
-              : unknown;
-
-declare function outputOf<R>(recipe: R): OutputOf<R>;
-declare function nextJob<T>(queue: WorkerQueue<T>): T;
-
-export function oneTypeArgumentIsTheOutput(): void {
-  const jobs = new WorkerQueue(zk, "/a", { schema });
-  const days = new WorkerQueue(zk, "/a", dates);
-  nextJob(jobs).copies.toFixed();
-  nextJob(days).getTime();
-  outputOf(jobs).copies.toFixed();
-  outputOf(days).getTime();
-  outputOf(new Queue(zk, "/a", { schema })).copies.toFixed();
-  outputOf(new PriorityQueue(zk, "/a", dates)).getTime();
-  outputOf(new LockingQueue(zk, "/a", dates)).getTime();
-  outputOf(new SharedValue(zk, "/a", mail, { schema })).copies.toFixed();
-  outputOf(new ServiceDiscovery(zk, "/a", { schema })).copies.toFixed();
-}
-
 export class Outbox extends WorkerQueue<Mail> {
   override put(job: Mail): Promise<string> {
     return super.put({ ...job, copies: 1 });
   }
 }
 
-/** Since 0.4.0. */
 export async function inputIsWritten(): Promise<void> {
   new WorkerQueue(zk, "/a", { schema }).put({ to: "ann" });
   new WorkerQueue(zk, "/a", sets).put(["a"]);

@@ -231,15 +231,3 @@ test("an expired issuer before its renewal does no harm in pfx or in inline PEM"
     expect(zk.state).toBe("connected");
   }
 });
-
-test("inline contents that a server would reject are left to OpenSSL, and an empty CA is not silent", async () => {
-  const warnings: string[] = [];
-  const warn = (text: string) => void warnings.push(text);
-  for (const ca of [["no PEM", root.pem], Buffer.alloc(0), []])
-    expect((await clientTlsOf({ ca, warn })).options.ca).toEqual(ca);
-  expect(warnings).toEqual([]);
-  const empty = { ca: "", warn };
-  await clientTlsOf(empty);
-  await clientTlsOf(empty);
-  expect(warnings).toEqual([expect.stringContaining("the system's CAs are trusted")]);
-});

@@ -76,7 +76,7 @@ const CREATE = {
 } as const;
 
 function optionsOf(fields: Argument["fields"] = CALL, right: unknown = {}): Argument {
-  const takes: Sample[] = ["undefined", "null", "bare", "object"];
+  const takes: Sample[] = ["undefined", "null", "bare"];
   return { name: "options", right, takes, fields };
 }
 
@@ -112,7 +112,7 @@ const CALLS: Readonly<Record<string, readonly Argument[]>> = {
   getMany: [argument("paths", ["/a"]), optionsOf()],
   exists: [PATH, WATCHABLE],
   get: [PATH, WATCHABLE],
-  set: [PATH, argument("data", "", "undefined", "null", "text", "empty", "bytes"), VERSIONED],
+  set: [PATH, argument("data", "", "null", "text", "empty", "bytes"), VERSIONED],
   children: [PATH, WATCHABLE],
   getText: [PATH, WATCHABLE],
   getJson: [PATH, optionsOf({ ...WATCHABLE.fields, schema: ["undefined"] })],
@@ -201,7 +201,7 @@ describe("an invalid argument is rejected by name, and nothing is sent", () => {
         if (arg.takes.includes(sample as Sample)) continue;
         const output = await rejection(name, right.with(at, value));
         expect(output, sample).toMatch(
-          new RegExp(`^${name}(: ${arg.name}\\b|: ${Object.keys(arg.fields ?? {}).at(-1)} )`),
+          new RegExp(`^${name}(: ${arg.name}\\b|: ${Object.keys(arg.fields ?? {}).at(-1)} | has no option "nonsense")`),
         );
       }
       for (const [field, takes] of Object.entries(arg.fields ?? {})) {

@@ -127,7 +127,7 @@ describe("a retry", () => {
 
   test("is not made with zero retries", async () => {
     const { dispatcher, sent, reply } = dispatching();
-    void resultOf(dispatcher.submit(read(), { retry: { retries: 0 } as never }));
+    void resultOf(dispatcher.submit(read(), { retry: 0 }));
     await reply(lost());
     expect(sent).toHaveLength(1);
   });

@@ -78,8 +78,8 @@ test.each(["1:2:3:4:5:6:7:8", "0:0:0:0:0:ffff:192.0.2.1", "::1"])(
   },
 );
 
-test("clients with the same TLS loader share their last good contents, and ignore an empty file name", async () => {
-  const tls = { caFile: "", load: () => ({ ca: "new", key: undefined }) };
+test("clients with the same TLS loader share their last good contents", async () => {
+  const tls = { load: () => ({ ca: "new", key: undefined }) };
   expect(dialOptions(tls)).toBe(dialOptions(tls));
   expect(dialOptions(tls)).toEqual({ load: expect.any(Function) });
   expect(await dialOptions(tls).load!()).toStrictEqual({ ca: "new" });

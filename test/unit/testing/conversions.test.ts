@@ -28,5 +28,7 @@ test("a duration may be zero", () => {
 
 test("settings override defaults, but not options", () => {
   expect([tickMsOf({}), tickMsOf({ settings: { tickTime: "20" } })]).toEqual([100, 20]);
-  expect(testConfig(entriesOf({ settings: { clientPort: 1 } }, "/data", 2)).clients.port).toBe(2);
+  expect(() => testConfig(entriesOf({ settings: { clientPort: 1 } }, "/data", 2))).toThrow(
+    "settings.clientPort is chosen",
+  );
 });

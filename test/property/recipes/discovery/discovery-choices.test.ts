@@ -5,9 +5,8 @@ describe("ServiceDiscovery", () => {
   scenario("picks begin in the order of the ids, and results may be modified", async (world) => {
     const services = await world.registry();
     services.instances("web")[0]!.payload.pop();
-    const picks = Array<string>(4).fill("web").map(services.pick, services);
+    const picks = Array.from({ length: 4 }, () => services.pick("web"));
     expect(picks.map((each) => `${each!.id}${each!.payload.pop()}`)).toEqual(["ax", "bx", "cx", "ax"]);
-    expect(() => new Set(["web"]).forEach(services.pick, services)).not.toThrow();
   });
 
   scenario("a subclass decides which instances are picked", async (world) => {
@@ -15,9 +14,6 @@ describe("ServiceDiscovery", () => {
       source = "east";
       override instances(name: string) {
         return super.instances(name).slice(1);
-      }
-      override pick(name: string, _zone?: string) {
-        return super.pick(name);
       }
     }
     const services = await world.registry(Zoned);
@@ -32,7 +28,7 @@ describe("ServiceDiscovery", () => {
     const services = await world.registry();
     await services.close();
     const registration = await services.register({ name: "web", id: "d", address: "d", payload: [] });
-    await Promise.all([{ port: 81 }].map(registration.update, registration));
+    await registration.update({ port: 81 });
     expect((await zk.getText("/services/web/d")).value).toContain('"port":81');
     await services.close();
     expect(await zk.exists("/services/web/d")).toBeNull();

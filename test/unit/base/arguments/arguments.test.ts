@@ -132,9 +132,9 @@ describe("options", () => {
     expect(() => OPTIONS.validate(provided, "call")).toThrow(new MisuseError(message));
   });
 
-  it("ignore an unknown name and a null, unless they are strict", () => {
+  it("take a null for an omitted value, unless they are strict", () => {
     const strict = strictOptions(OPTIONS.fields);
-    expect(OPTIONS.pick({ size: 1, colour: 5, mode: null }, "call")).toEqual({ size: 1 });
+    expect(OPTIONS.pick({ size: 1, mode: null }, "call")).toEqual({ size: 1 });
     expect(() => strict.validate({ size: 1, colour: 5 }, "call")).toThrow(
       'call has no option "colour": it has size, mode, waitMs, isLoud, tls',
     );

@@ -118,8 +118,7 @@ test("a twin at the end of a long queue is reported, and so is a mixture, each o
 
 describe("a selector", () => {
   test.each([
-    [0, 1],
-    [1.5, 2],
+    [1, 1],
     [3, 3],
   ])("with terms: %d leads %i times", async (terms, expected) => {
     const { zk, paths, reports } = await observedServer();

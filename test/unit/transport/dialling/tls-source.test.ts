@@ -14,11 +14,6 @@ test.each([{}, { ca }])("an empty CA is rejected at the first connection too (gi
   await expect(clientTlsOf({ ...given, load: async () => ({ ca: "" }) })).rejects.toThrow("ca is incomplete");
 });
 
-test("contents that the program has given are accepted as before", async () => {
-  const { options } = await clientTlsOf({ ca: "", load: async () => ({ ca: "" }) });
-  expect(options.ca).toBe("");
-});
-
 test.each(["ca", "crl"] as const)("a renewal without %s keeps the last good contents", async (name) => {
   const complete = { ca, crl: authority.revocationList([]) };
   const { [name]: _, ...rest } = complete;
@@ -30,7 +25,7 @@ test.each(["ca", "crl"] as const)("a renewal without %s keeps the last good cont
   expect(warnings).toEqual([expect.stringContaining(`${name} is missing`)]);
 });
 
-test("no file is read for what the program has given in another form", async () => {
+test("no file is read for what a command has read itself", async () => {
   const store = authority.issue("client");
   const file = "read-by-the-program";
   for (const options of [
@@ -46,15 +41,11 @@ test("no file is read for what the program has given in another form", async () 
     expect((await clientTlsOf(options)).options).toEqual(options);
 });
 
-test("a method of the program's own class is not the option load", async () => {
-  class Settings {
-    ca = "";
-    load(): this {
-      this.ca = ca;
-      return this;
-    }
-  }
-  expect((await clientTlsOf(dialOptions(new Settings().load()))).options).toEqual({ ca });
+test("a loaded file cannot replace given contents, but loaded contents replace a file", async () => {
+  const conflicting = dialOptions({ ca, load: () => ({ caFile: "ca.pem" }) });
+  await expect(clientTlsOf(conflicting)).rejects.toThrow("tls has both ca and caFile");
+  const replacing = dialOptions({ caFile: "missing.pem", load: () => ({ ca }) });
+  expect((await clientTlsOf(replacing)).options.ca).toBe(ca);
 });
 
 test("each outage of a source is reported once, and falls back to the latest good contents", async () => {

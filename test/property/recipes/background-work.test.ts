@@ -1,4 +1,4 @@
-// Programs that worked with version 0.6.0, and results of that version that were wrong.
+// How handlers and persistent nodes end their background work.
 import { expect } from "vitest";
 import { gate } from "../../support/recipes/fleet/fleet.ts";
 import { scenario } from "../../support/recipes/fleet/virtual-world.ts";
