@@ -70,7 +70,7 @@ export interface Disk {
   readFile(path: string): Promise<Uint8Array>;
   /** Opens an existing file for reading. */
   openRead(path: string): Promise<DiskReader>;
-  /** Creates or empties the file; its writes are durable after `sync`. A new file gets `mode`, by default 0o644. */
+  /** Creates or empties the file; its writes are durable after `sync`. A new file gets `mode`, by default 0o640. */
   create(path: string, mode?: FileMode): Promise<DiskFile>;
   /** Creates or empties the file. Each write is durable when it resolves (O_DSYNC), which saves the call to `sync`. */
   createDurable(path: string): Promise<DiskFile>;

@@ -223,7 +223,7 @@ function call<T = void>(
   });
 }
 
-function open(path: string, flags: string | number, mode = 0o644): Promise<number> {
+function open(path: string, flags: string | number, mode = 0o640): Promise<number> {
   return call("open", path, (done) => fs.open(path, flags, mode, done));
 }
 

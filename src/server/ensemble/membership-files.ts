@@ -10,6 +10,9 @@ import { writeAtomically } from "../../storage/directory/atomic-file.ts";
 import { pathIn } from "../../storage/directory/file-names.ts";
 import { editStaticConfig } from "./static-config-edit.ts";
 
+/** A dynamic file holds no data, and `zkServer.sh status` reads the client port from it as any user. */
+export const DYNAMIC_FILE_MODE = 0o644;
+
 /**
  * Stores the ensemble's configuration in the files that Apache uses (quorum-protocol 5.2). The committed configuration
  * is in `<cfg>.dynamic.<version>`, to which the *static* file `<cfg>` points. A proposed one is in
@@ -75,7 +78,13 @@ export class MembershipFiles {
 
   async #writeDynamic(committed: Membership): Promise<string> {
     const dynamic = `${this.#name}.dynamic.${zxidToHex(committed.version)}`;
-    await writeAtomically(this.#disk, this.#directory, dynamic, dynamicFile(memberLines(committed)));
+    await writeAtomically(
+      this.#disk,
+      this.#directory,
+      dynamic,
+      dynamicFile(memberLines(committed)),
+      DYNAMIC_FILE_MODE,
+    );
     return pathIn(this.#directory, dynamic);
   }
 
@@ -83,7 +92,7 @@ export class MembershipFiles {
     const next = `${this.#name}.dynamic.next`;
     if (lastSeen !== null && lastSeen.version > committed.version) {
       const lines = [...memberLines(lastSeen), `version=${zxidToHex(lastSeen.version)}`];
-      await writeAtomically(this.#disk, this.#directory, next, dynamicFile(lines));
+      await writeAtomically(this.#disk, this.#directory, next, dynamicFile(lines), DYNAMIC_FILE_MODE);
     } else if ((await this.#disk.size(pathIn(this.#directory, next))) !== undefined) {
       await this.#disk.remove(pathIn(this.#directory, next));
       await this.#disk.syncDirectory(this.#directory);

@@ -7,6 +7,7 @@ import { escapeValue } from "../../config/properties.ts";
 import { memberOf } from "../../core/quorum/membership.ts";
 import { formatServerLine } from "../../core/quorum/server-line.ts";
 import { makeZxid, zxidToHex } from "../../protocol/zxid.ts";
+import { DYNAMIC_FILE_MODE } from "../../server/ensemble/membership-files.ts";
 import { replaceSettings } from "../../server/ensemble/static-config-edit.ts";
 import { writeAtomically } from "../../storage/directory/atomic-file.ts";
 import { pathIn } from "../../storage/directory/file-names.ts";
@@ -43,7 +44,7 @@ export async function makeSingleVoter(
   let membership = ownVoterLine(config)!;
   if (config.ensemble.allowsReconfig) {
     const dynamic = `${name}.dynamic.${zxidToHex(makeZxid(epoch, 0))}`;
-    await writeAtomically(disk, directory, dynamic, Buffer.from(`${membership}\n`));
+    await writeAtomically(disk, directory, dynamic, Buffer.from(`${membership}\n`), DYNAMIC_FILE_MODE);
     membership = `dynamicConfigFile=${escapeValue(pathIn(directory, dynamic))}`;
   }
   const next = `${name}.dynamic.next`;

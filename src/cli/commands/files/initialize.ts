@@ -12,7 +12,7 @@ import { parseDecimal } from "../../../base/decimal.ts";
 import { DiskError, type DiskLock } from "../../../base/ports.ts";
 import { lockDirectory, respondingHolderOf } from "../../../storage/directory/directory-lock.ts";
 import { isOutOfSpace } from "../../../storage/disk-errors.ts";
-import { makeDirectory } from "../../../storage/node-directory.ts";
+import { DATA_DIRECTORY_MODE, makeDirectory } from "../../../storage/node-directory.ts";
 import { createNodeLockSystem } from "../../../storage/node-lock-system.ts";
 import { reportFileProblems } from "../../installation/file-problems.ts";
 import { isServerOf, readPid } from "../../installation/pid-file.ts";
@@ -150,12 +150,12 @@ function makeDirectories({ configFile, myid }: InitializeOptions): string {
   // A failure midway would leave a server with only some of its files, so both directories are checked first.
   for (const directory of directories) {
     if (existsSync(directory)) checkRemovable(directory, "version-2");
-    else makeDirectory(directory);
+    else makeDirectory(directory, DATA_DIRECTORY_MODE);
   }
   for (const directory of directories) {
     rmSync(`${directory}/myid`, { force: true });
     rmSync(`${directory}/version-2`, { recursive: true, force: true });
-    makeDirectory(`${directory}/version-2`);
+    makeDirectory(`${directory}/version-2`, DATA_DIRECTORY_MODE);
   }
   if (myid !== undefined) writeFileSync(`${dataDir}/myid`, `${myid}\n`);
   writeFileSync(`${dataDir}/initialize`, "");
