@@ -3,7 +3,7 @@ import { countWrites, type WriteLedger, writesInFiles } from "./load/ledger.ts";
 import type { SessionGroup } from "./load/session-group.ts";
 import { connectTo } from "./load/write-load.ts";
 import type { DrillServer } from "./site/drill-server.ts";
-import { isActive, isServing, within } from "./site/service.ts";
+import { isActive, isServing, waitsForVoter, within } from "./site/service.ts";
 import type { Site } from "./site/site.ts";
 
 const POLL_MS = 200;
@@ -23,6 +23,9 @@ export class Episodes {
   readonly withHalt = new Set<number>();
   readonly withLoss = new Set<number>();
   isHalted = false;
+  /** Whether the ensemble has waited for an absent voter at any time, and whether it does now. */
+  hasWaited = false;
+  isWaiting = false;
   readonly #site: Site;
   readonly #ledger: WriteLedger;
   readonly #groups: readonly SessionGroup[];
@@ -33,13 +36,13 @@ export class Episodes {
     this.#site = site;
     this.#ledger = ledger;
     this.#groups = groups;
-    setInterval(() => this.#observeHalt(), POLL_MS).unref();
+    setInterval(() => this.#observe(), POLL_MS).unref();
   }
 
   /** Ends the current episode. */
   async end(): Promise<WriteAudit> {
     const audit = await auditWrites(this.#site, [...this.#ledger.acknowledged]);
-    this.#observeHalt();
+    this.#observe();
     const hasGrown = (key: "unserved" | "destroyed"): boolean =>
       countWrites(audit[key]).scripted > countWrites(this.#last?.[key] ?? []).scripted;
     // An ensemble that is down has not lost anything yet.
@@ -51,11 +54,13 @@ export class Episodes {
     return audit;
   }
 
-  #observeHalt(): void {
+  #observe(): void {
     const wasHalted = this.isHalted;
     this.isHalted = this.#site.members.some(({ isHalted }) => isHalted);
-    if (!this.isHalted) return;
-    if (!wasHalted) this.withHalt.add(this.#current);
+    if (this.isHalted && !wasHalted) this.withHalt.add(this.#current);
+    this.isWaiting = waitsForVoter(this.#site.members);
+    this.hasWaited ||= this.isWaiting;
+    if (!this.isHalted && !this.isWaiting) return;
     for (const group of this.#groups) group.excuseReconnecting();
   }
 }

@@ -122,7 +122,7 @@ export async function keepHistoryOf(op: Operator, id: number, ...options: string
 }
 
 /**
- * Leaves server 1 with writes that the others lack: server 2 was off when they were made, and server 3 has a new disk.
+ * Leaves server 1 with writes that the others lack: server 2 was off when they were made, and server 3 has a copy of its files.
  * Servers 2 and 3 then serve without them, and server 1 is stopped.
  */
 export async function serveWithoutAcknowledgedWrites(op: Operator): Promise<void> {
@@ -131,6 +131,6 @@ export async function serveWithoutAcknowledgedWrites(op: Operator): Promise<void
   await op.pauseLoad();
   await op.wait(COMMIT_RECORDED_MS);
   await op.kill();
-  op.server(3).empty();
+  op.server(3).replaceFiles(op.server(2).files);
   must(await op.start(2, 3), "starting the outdated majority");
 }

@@ -99,6 +99,12 @@ async function assess(op: Operator): Promise<DrillOutcome> {
         otherwise: { ...op.load.withoutHalt.read(nowMs), sessionsLost: sessionsLost - sessionsExcused },
       },
     }),
+    ...(op.episodes.hasWaited && {
+      wait: {
+        isCurrent: op.episodes.isWaiting,
+        otherwise: { ...op.load.withoutWait.read(nowMs), sessionsLost: sessionsLost - sessionsExcused },
+      },
+    }),
     figures: op.figures,
     allowances: op.allowances,
     unmet: op.unmet,

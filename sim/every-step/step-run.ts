@@ -27,7 +27,7 @@ export interface StepResult {
   /** `exempt`: the victim is not running, or no running member would have all acknowledged writes beside an emptied one. */
   readonly outcome: "passed" | "failed" | "exempt";
   readonly failure?: string;
-  /** How long the healthy majority took to acknowledge a write, if there was one. */
+  /** How long the healthy majority took to acknowledge a write, if there was one and it did not wait for the victim. */
   readonly outageMs?: number | undefined;
   readonly needsEmptied?: boolean;
 }
@@ -160,9 +160,13 @@ class StepRun {
       voters.map((each) => each.sid),
       { sessionTimeoutMs: 10_000 },
     );
-    if (!(await cluster.advanceUntil(limitMs, this.#write(probe))))
+    const hasServed = await cluster.advanceUntil(limitMs, this.#write(probe));
+    // The emptied members and an absent victim could have been a quorum, so the others may wait for the victim.
+    const waitsForVictim = ({ peer }: VirtualMember): boolean =>
+      peer?.safety?.state === "waiting" && peer.safety.server === sid;
+    if (!hasServed && !(needsEmptied && !comesBack && voters.some(waitsForVictim)))
       world.fail("liveness", `a healthy majority has acknowledged no write within ${limitMs} ms`);
-    const outageMs = world.nowMs - fromMs;
+    const outageMs = hasServed ? world.nowMs - fromMs : undefined;
 
     network.healAll();
     network.machine(victim.host).filter = undefined;

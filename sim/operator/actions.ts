@@ -24,8 +24,11 @@ export const ACTIONS = {
     for (const member of shuffled(site.members, rng)) await restart(site, [member]);
   },
   async "emptied directory"(scene) {
+    const { voters, outsiders } = scene.site;
+    // The others would wait, because the emptied voter and those that stay out could have been a quorum.
+    if (2 * (voters.filter((each) => outsiders.has(each)).length + 1) > voters.length) return;
     // An empty member cannot tell foreign files without a lineage from the real ones.
-    if ([...scene.site.outsiders.values()].every((files) => files.has("safety.lineage")))
+    if ([...outsiders.values()].every((files) => files.has("safety.lineage")))
       await tamper(scene, () => new Map());
   },
   "old directory": (scene) => tamper(scene, () => pick(scene.backups, scene.rng)),
@@ -64,7 +67,7 @@ export const ACTIONS = {
   "old directories on all voters": voterRollback,
   "standalone interlude": standaloneInterlude,
   "wrong dataDir on all": wrongDirectories,
-  "elections without writes, and a new disk": reusedEpoch,
+  "elections without writes, and an old directory": reusedEpoch,
   "power failure during a write, and a new disk": unacknowledgedWrite,
 } satisfies Record<string, (scene: Scene) => Promise<void>>;
 
@@ -161,9 +164,10 @@ async function reusedEpoch({ site, rng }: Scene): Promise<void> {
   const absent = others.slice(0, others.length / 2);
   const intact = others.slice(others.length / 2);
   for (const member of site.members) member.kill();
+  const old = site.files(replaced);
   for (let count = 1 + rng.below(2); count > 0; count--) await restart(site, [replaced, ...absent]);
   for (const member of absent) member.kill();
-  await site.replace(replaced, new Map());
+  await site.replace(replaced, old);
   await restart(site, [replaced, ...intact]);
   await site.write();
   if (rng.below(2) === 0) replaced.kill();
@@ -174,7 +178,7 @@ async function reusedEpoch({ site, rng }: Scene): Promise<void> {
   );
 }
 
-/** Only the leader logs a write. With five voters, the three intact ones prove that no quorum had it. */
+/** Only the leader logs a write, and a bare majority waits. With five voters, the three intact ones prove that no quorum had it. */
 async function unacknowledgedWrite({ site, rng }: Scene): Promise<void> {
   if (site.outsiders.size > 0) return;
   const { cluster, leader } = site;
@@ -193,15 +197,19 @@ async function unacknowledgedWrite({ site, rng }: Scene): Promise<void> {
   ) as [VirtualMember];
   await site.replace(replaced, new Map());
   await site.replace(leader, without(site.files(leader), /^dropped\./));
-  await restart(site, [replaced, ...intact.slice(0, (site.voters.length - 1) / 2)]);
+  const majority = [replaced, ...intact.slice(0, (site.voters.length - 1) / 2)];
+  for (const member of majority) member.start();
+  await site.awaitWaiting();
+  // With three voters the write may have been acknowledged, so it must survive.
+  const isKept = site.voters.length === 3;
+  if (isKept) site.writes.push(path);
   await restart(
     site,
-    site.members.filter((each) => !each.isOn && each !== leader),
+    site.members.filter((each) => !each.isOn && (isKept || each !== leader)),
   );
   await site.write();
   await restart(site, [leader]);
-  if (site.hasDoubt(leader) !== (site.voters.length === 3))
-    throw new Deviation(`server ${leader.sid} is wrong about whether ${path} may have been acknowledged`);
+  if (site.hasDoubt(leader)) throw new Deviation(`server ${leader.sid} reports ${path} as doubtful`);
 }
 
 function insiders(site: OperatedEnsemble): VirtualMember[] {

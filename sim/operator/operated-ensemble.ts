@@ -100,6 +100,13 @@ export class OperatedEnsemble {
     for (const member of this.members) this.#checkKept(member);
   }
 
+  /** Waits until a member reports that it waits for an absent voter. */
+  async awaitWaiting(): Promise<void> {
+    const isWaiting = ({ peer }: VirtualMember): boolean => peer?.safety?.state === "waiting";
+    if (!(await this.cluster.advanceUntil(SETTLE_MS, () => this.members.some(isWaiting))))
+      throw new Deviation("no member waits for an absent voter");
+  }
+
   served({ database }: VirtualMember): string[] | undefined {
     return database && this.#attempts.filter((path) => database.tree.lookup(path) > 0);
   }

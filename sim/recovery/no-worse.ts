@@ -2,6 +2,7 @@ import {
   acknowledgedIn,
   findIncomplete,
   mayStopForSafety,
+  mayWaitForVoter,
   missingFrom,
   prefixOf,
   QUORUM,
@@ -12,7 +13,7 @@ import {
 /**
  * Rule 2: whenever servers without self-repair would recover all acknowledged data, these servers do too.
  *
- * The model of such servers is Apache's election, with Menagerie 0.1.0's handling of torn logs. A damaged member fails
+ * The model of such servers is Apache's election, with torn logs cut at their first hole. A damaged member fails
  * to start. Every other one votes with the txns before its first hole, unless it has `db.autocreate=false` and no data.
  * The first quorum elects the highest epoch and zxid, and all later members adopt that leader's data.
  */
@@ -31,7 +32,11 @@ export function checkNoWorse(observations: RecoveryObservations, index: number):
     .sort((a, b) => b.epoch - a.epoch || b.txns.length - a.txns.length);
   if (missingFrom(leader!.txns, acknowledgedIn(observations)).length > 0) return undefined;
   const phase = observations.phases[index]!;
-  if (phase.final.length === 0 && mayStopForSafety(observations, index)) return undefined;
+  if (
+    phase.final.length === 0 &&
+    (mayStopForSafety(observations, index) || mayWaitForVoter(observations, index))
+  )
+    return undefined;
   const expected = phase.running.filter((sid) => starts(sid) && diskOf(sid).condition !== "gap");
   return expected.filter(votes).length < QUORUM ? undefined : findIncomplete(observations, phase, expected);
 }

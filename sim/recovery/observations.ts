@@ -103,6 +103,17 @@ export function mayStopForSafety(observations: RecoveryObservations, index: numb
   });
 }
 
+/**
+ * Whether the ensemble may wait in this phase, if it names the fix: one voter is absent, and another has an empty disk, so
+ * the absent one may have the only copy of a write.
+ */
+export function mayWaitForVoter({ disks, phases }: RecoveryObservations, index: number): boolean {
+  const { running, namesFix } = phases[index]!;
+  const served = phases.slice(0, index + 1).flatMap(({ services }) => services.map(({ server }) => server));
+  const isEmpty = (sid: number): boolean => disks[sid - 1]!.condition === "empty" && !served.includes(sid);
+  return namesFix && running.length < disks.length && running.some(isEmpty);
+}
+
 /** Describes the first of `servers` that does not serve every acknowledged write at the end of the phase. */
 export function findIncomplete(
   observations: RecoveryObservations,

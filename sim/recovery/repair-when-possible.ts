@@ -3,6 +3,7 @@ import {
   disksOf,
   findIncomplete,
   mayStopForSafety,
+  mayWaitForVoter,
   missingFrom,
   QUORUM,
   type RecoveryObservations,
@@ -22,6 +23,10 @@ export function checkRepairWhenPossible(
   // Once a quorum has served without some of the records there are two histories, and rule 1 decides.
   const earlier = observations.phases.slice(0, index).flatMap(({ services }) => services);
   if (earlier.some(({ writes }) => missingFrom(writes, acknowledged).length > 0)) return undefined;
-  if (phase.final.length === 0 && mayStopForSafety(observations, index)) return undefined;
+  if (
+    phase.final.length === 0 &&
+    (mayStopForSafety(observations, index) || mayWaitForVoter(observations, index))
+  )
+    return undefined;
   return findIncomplete(observations, phase, phase.running);
 }

@@ -151,19 +151,6 @@ it.each([
     }),
 );
 
-it("an empty member does not wait for an absent voter", { timeout: 120_000 }, () =>
-  withEnsemble(3, ["tickTime=2000"], async (ensemble) => {
-    const running = ensemble.members.slice(0, 2);
-    await restart(ensemble, ensemble.members);
-    await ensemble.write();
-    for (const member of ensemble.members) member.kill();
-    await ensemble.replace(running[0]!, new Map());
-    for (const member of running) member.start();
-    await ensemble.cluster.clock.advance(500);
-    expect(running.map((each) => ensemble.served(each))).toEqual([ensemble.writes, ensemble.writes]);
-  }),
-);
-
 it.each([
   ["one at a time", 3_000],
   ["on two of three stopped members", 1_000],

@@ -9,7 +9,7 @@ describe("an operator's mistakes", { timeout: 120_000 }, () => {
   it.each<[number, number, ActionName[]]>([
     [3, 0, ["wrong dataDir on all", "deleted safety files", "wrong dataDir on all"]],
     [3, 1, ["foreign directory", "restart the leader", "restart all", "corrected directory"]],
-    [3, 0, ["elections without writes, and a new disk", "deleted epoch files"]],
+    [3, 0, ["elections without writes, and an old directory", "deleted epoch files"]],
     [3, 0, ["power failure during a write, and a new disk", "standalone interlude"]],
     [5, 0, ["power failure during a write, and a new disk"]],
     [3, 1, ["old directories on all voters", "swapped directories"]],
@@ -38,8 +38,8 @@ it("a voter's proof halts every member, until that voter stops", { timeout: 120_
     // The write is about to be lost on purpose, so the site must not look for it.
     site.writes.pop();
     complete.kill();
-    // With an empty disk, `replaced` forms a quorum with `behind`, and neither has the write.
-    await site.replace(replaced, new Map());
+    // With an older copy, `replaced` forms a quorum with `behind`, and neither has the write.
+    await site.replace(replaced, site.files(behind));
     for (const member of [behind, replaced]) member.start();
     await site.settle();
     await site.write();

@@ -63,12 +63,12 @@ export class SessionGroup {
     return this.#reconnecting().length;
   }
 
-  /** How many of the lost and reconnecting sessions a halt has kept from reconnecting. */
+  /** How many of the lost and reconnecting sessions a halt or a wait for a voter has kept from reconnecting. */
   get excused(): number {
     return this.#excused.size;
   }
 
-  /** Called while a member is halted. */
+  /** Called while a member is halted, or waits for an absent voter. */
   excuseReconnecting(): void {
     for (const client of this.#reconnecting()) this.#excused.add(client);
   }

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Client, connect, ZooKeeperError } from "../../../src/client/index.ts";
 import type { DrillServer } from "../site/drill-server.ts";
-import { isActive, needsForeignVote } from "../site/service.ts";
+import { isActive, needsForeignVote, waitsForVoter } from "../site/service.ts";
 import type { WriteLedger } from "./ledger.ts";
 import { OutageMeter } from "./outage-meter.ts";
 
@@ -34,9 +34,11 @@ export class WriteLoad {
   readonly outages = new OutageMeter();
   /** Leaves out the clients of foreign members, and the time in which a quorum needs the vote of one. */
   readonly withoutForeign = new OutageMeter();
+  /** Also leaves out the time in which the ensemble waits for an absent voter. */
+  readonly withoutWait = new OutageMeter();
   /** Also leaves out the time in which a member is halted. */
   readonly withoutHalt = new OutageMeter();
-  readonly #meters = [this.outages, this.withoutForeign, this.withoutHalt];
+  readonly #meters = [this.outages, this.withoutForeign, this.withoutWait, this.withoutHalt];
   readonly #ledger: WriteLedger;
   readonly #intervalMs: number;
   readonly #writers = new Map<DrillServer, Promise<void>>();
@@ -100,7 +102,8 @@ export class WriteLoad {
 
   #markExcused(): void {
     const members = [...this.#writers.keys()].filter(({ isMember }) => isMember);
-    if (needsForeignVote(members)) this.#mark([this.withoutForeign, this.withoutHalt]);
+    if (needsForeignVote(members)) this.#mark([this.withoutForeign, this.withoutWait, this.withoutHalt]);
+    if (waitsForVoter(members)) this.#mark([this.withoutWait, this.withoutHalt]);
     if (members.some(({ isHalted }) => isHalted)) this.#mark([this.withoutHalt]);
   }
 
@@ -120,7 +123,7 @@ export class WriteLoad {
           const isExcused = (each: DrillServer): boolean =>
             !each.isMember || !isActive(each) || each === this.#lagging;
           this.#mark(this.#meters, (each) => each === server || isExcused(each));
-          this.#mark([this.withoutForeign, this.withoutHalt], ({ isForeign }) => isForeign);
+          this.#mark([this.withoutForeign, this.withoutWait, this.withoutHalt], ({ isForeign }) => isForeign);
         }
         await sleep(client === undefined ? RETRY_MS : this.#intervalMs);
       } catch (error) {

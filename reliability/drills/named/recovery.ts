@@ -43,9 +43,13 @@ async function returnWithUnacknowledgedWrite(op: Operator): Promise<void> {
   const old = await op.failDuringWrite();
   const [replaced, ...intact] = op.ids.filter((id) => id !== old) as [number, ...number[]];
   op.server(replaced).empty();
-  await op.start(replaced, ...intact.slice(0, (op.ids.length - 1) / 2));
-  await op.start(...intact);
-  must(await op.write(100), "writing without the old leader");
+  const hasBareMajorityServed = await op.start(replaced, ...intact.slice(0, (op.ids.length - 1) / 2));
+  op.expect(!hasBareMajorityServed, "a bare majority with a new disk waits");
+  // Of three voters, Menagerie needs the old leader.
+  if (op.isApache || intact.length > 1) {
+    await op.start(...intact);
+    must(await op.write(100), "writing without the old leader");
+  }
   op.resumeLoad();
   await op.start(old!);
   await op.wait(1000);
@@ -71,11 +75,12 @@ export const DRILLS: readonly Drill[] = [
     run: (op) => correctWrongDataDir(op, "leader last"),
   },
   {
-    name: "prefix-after-new-disk",
-    summary: "A member returns with a prefix of the data, after another member got a new disk.",
+    name: "prefix-after-older-copy",
+    summary:
+      "A member returns with a prefix of the data, after another member got an older copy of the files.",
     isQuick: true,
     isIdle: true,
-    run: (op) => returnWithPrefix(op, () => op.server(3).empty()),
+    run: (op) => returnWithPrefix(op, () => op.server(3).replaceFiles(op.server(2).files)),
   },
   {
     name: "prefix-after-deleted-epochs",
@@ -132,11 +137,24 @@ export const DRILLS: readonly Drill[] = [
   },
   {
     name: "new-disk-without-third-voter",
-    summary: "A quorum needs a member with a new disk while the third voter is down.",
+    summary: "A leader that has just served needs a member with a new disk while the third voter is down.",
     async run(op) {
       await op.kill(1, 2);
       op.server(1).empty();
-      await op.start(1);
+      op.expect(await op.start(1), "the two serve");
+    },
+  },
+  {
+    name: "new-disk-without-holder",
+    summary:
+      "After a power failure one member has a new disk, and the only holder of some writes starts last.",
+    async run(op) {
+      await op.stop(2);
+      must(await op.write(), "writing without server 2");
+      await op.kill();
+      op.server(3).empty();
+      op.expect(!(await op.start(2, 3)), "the two wait for server 1");
+      op.expect(await op.start(1), "all serve once server 1 runs");
     },
   },
   {

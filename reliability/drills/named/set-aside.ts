@@ -40,15 +40,18 @@ export const DRILLS: readonly Drill[] = [
       await op.pauseLoad();
       await op.withClient(3, async (client) => {
         await op.awaitLogged(client);
-        op.freeze(1, 2);
+        op.freeze(1);
+        op.hazards.drop(3, 2);
         for (let count = 0; count < 24; count++)
           client.create(`/doubtful-${count}`, { data: Buffer.alloc(MIB / 8, 1) }).catch(() => {});
         const isLogged = (): boolean => readFileSync(newestLog(op.server(3))).includes("/doubtful-23");
         must(await eventually(op, isLogged), "logging the writes");
-        await op.kill();
+        await op.kill(1, 3);
       });
       op.server(1).empty();
-      await op.start(1, 2);
+      // Server 2 has just served, so it does not wait for server 3.
+      await op.start(1);
+      op.hazards.heal();
       op.resumeLoad();
       op.hazards.fillDisk(3, MIB);
       await op.start(3);

@@ -46,6 +46,15 @@ export const DRILL_EXCEPTIONS: readonly DrillException[] = [
     },
   },
   {
+    name: "absent voter",
+    excuse(ours) {
+      const { wait } = ours;
+      if (wait === undefined) return ours;
+      const excused = { ...ours, ...wait.otherwise };
+      return wait.isCurrent ? { ...excused, unserved: FLAWLESS.unserved, intervention: "nothing" } : excused;
+    },
+  },
+  {
     name: "safety halt",
     excuse(ours, apache) {
       const { halt } = ours;

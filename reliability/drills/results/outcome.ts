@@ -15,14 +15,18 @@ export interface Outages {
   readonly clientOutagesMs: Readonly<Record<number, number>>;
 }
 
+/** The periods of a run in which no member served, in order to protect data. */
+export interface StopEvidence {
+  /** Whether the run ended in such a period. */
+  readonly isCurrent: boolean;
+  /** The results outside those periods. */
+  readonly otherwise: Outages & { readonly sessionsLost: number };
+}
+
 /** The safety halts of a run. */
-export interface HaltEvidence {
+export interface HaltEvidence extends StopEvidence {
   /** The episodes in which a halt began. */
   readonly episodes: readonly number[];
-  /** Whether the run ended in a halt. */
-  readonly isCurrent: boolean;
-  /** The results outside the halts. */
-  readonly otherwise: Outages & { readonly sessionsLost: number };
 }
 
 /** What one run of a drill on one product measured. */
@@ -43,6 +47,8 @@ export interface DrillOutcome extends Outages {
   readonly intervention: Intervention;
   /** Absent without a halt, and if a server with foreign data took part in one. */
   readonly halt?: HaltEvidence;
+  /** Absent unless the ensemble has waited for an absent voter. */
+  readonly wait?: StopEvidence;
   /** The outages without the clients of foreign members, and the times in which a quorum needed such a member. */
   readonly withoutForeign?: Outages;
   /** Whether members are out at the end, and all of them have another ensemble's data or another server's identity. */

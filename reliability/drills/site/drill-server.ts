@@ -60,6 +60,8 @@ export class DrillServer extends ServerProcess {
   isStarting = false;
   /** Whether it reported a safety halt at the last poll. */
   isHalted = false;
+  /** Whether it reported at the last poll that it waits for an absent voter. */
+  isWaiting = false;
   readonly #place: ServerPlace;
   #faults: MachineFaults = {};
   /** The lengths of its log at which it became foreign and ceased to be, in turn. */
@@ -198,6 +200,7 @@ export class DrillServer extends ServerProcess {
     const response = await this.poll("srvr");
     if (response !== "") this.isStarting = false;
     this.isHalted = /halted/.test(response);
+    this.isWaiting = /^Safety state: waiting$/m.test(response);
     return response === ""
       ? undefined
       : (/^Mode: (leader|follower|observer|standalone)/m.exec(response)?.[1] ?? "none");

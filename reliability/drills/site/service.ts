@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
+import { writesInFiles } from "../load/ledger.ts";
 import type { DrillServer } from "./drill-server.ts";
 
 /** A poll connects to every server, which competes with their startup for the CPU. */
@@ -54,4 +55,11 @@ export async function awaitService(
   const allServe = async (): Promise<boolean> =>
     (await Promise.all(awaited.filter(isActive).map((server) => server.mode()))).every(isServing);
   return (await within(hasActiveMajority(members) ? deadlineMs : 0, allServe)) ?? false;
+}
+
+/** Whether a member reports that it waits for an absent voter, and a running voter really has no write in its files. */
+export function waitsForVoter(members: readonly DrillServer[]): boolean {
+  const isEmptied = ({ isRunning, role, dataDir }: DrillServer): boolean =>
+    isRunning && role === "participant" && writesInFiles([dataDir]).size === 0;
+  return members.some(({ isRunning, isWaiting }) => isRunning && isWaiting) && members.some(isEmptied);
 }

@@ -83,7 +83,7 @@ export function stateMetrics(
     },
     {
       name: "menagerie_safety_state",
-      help: "1 while the member is halted or refuses to join, and absent otherwise (labels: state, reason, server, next_step)",
+      help: "1 while the member is halted, refuses to join or waits for a voter, and absent otherwise (labels: state, reason, server, next_step)",
       type: "gauge",
       samples: readings.safety === undefined ? [] : [{ labels: readings.safety, value: 1 }],
     },

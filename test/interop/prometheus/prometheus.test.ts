@@ -16,7 +16,7 @@ import { freePort } from "../../support/free-port.ts";
 import { TestCa } from "../../support/security/test-ca.ts";
 import { fourLetterWord } from "../../support/servers/four-letter-word.ts";
 import { InProcessEnsemble } from "../../support/servers/in-process-ensemble.ts";
-import { halt, markDoubtful, stayOut } from "../../support/servers/safety-states.ts";
+import { halt, markDoubtful, stayOut, waitForVoter } from "../../support/servers/safety-states.ts";
 import {
   RecordedLog,
   startInProcessServer,
@@ -260,6 +260,9 @@ it("alerts fire for members that protect data", async () => {
   ensemble.wipe(1);
   markDoubtful(ensemble, 2);
   await fires("DoubtfulTxns", () => fires("Halted", () => halt(ensemble, start)));
+  for (const id of ensemble.ids) await ensemble.stop(id);
+  for (const id of ensemble.ids) ensemble.wipe(id);
+  await fires("WaitsForVoter", () => waitForVoter(ensemble, start));
 });
 
 it("alerts fire for backups that fail", async () => {

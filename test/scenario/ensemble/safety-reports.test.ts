@@ -7,7 +7,7 @@ import { runRecover } from "../../../src/tools/recover/run-recover.ts";
 import { runMenagerie } from "../../support/cli/run-menagerie.ts";
 import { runTool } from "../../support/clients/tool-run.ts";
 import { InProcessEnsemble } from "../../support/servers/in-process-ensemble.ts";
-import { halt, markDoubtful, stayOut } from "../../support/servers/safety-states.ts";
+import { halt, markDoubtful, stayOut, waitForVoter } from "../../support/servers/safety-states.ts";
 import { stopInProcessServers } from "../../support/servers/test-server.ts";
 import { until } from "../../support/until.ts";
 
@@ -24,16 +24,16 @@ async function create() {
   return ensemble;
 }
 
-/** What each interface says, with server 1 as the source of those that read a single server. */
-async function reports(ensemble: InProcessEnsemble) {
-  await Promise.all(ensemble.ids.map((id) => ensemble.server(id).ready()));
+/** What each interface says, with the first of `ids` as the source of those that read a single server. */
+async function reports(ensemble: InProcessEnsemble, ids = ensemble.ids) {
+  await Promise.all(ids.map((id) => ensemble.server(id).ready()));
   const urlOf = (id: number): string => `http://127.0.0.1:${ensemble.server(id).adminPort}`;
-  const get = async (path: string) => (await fetch(urlOf(1) + path)).text();
+  const get = async (path: string) => (await fetch(urlOf(ids[0]!) + path)).text();
   const memberOf = (id: number, adminUrl?: string) =>
     memberAt({ host: "127.0.0.1", port: ensemble.member(id).clientPort, adminUrl }, {});
-  const members = ensemble.ids.map((id) => memberOf(id));
+  const members = ids.map((id) => memberOf(id));
   const dashboard = new EnsembleMonitor({
-    members: async () => ensemble.ids.map((id) => memberOf(id, `${urlOf(id)}/commands`)),
+    members: async () => ids.map((id) => memberOf(id, `${urlOf(id)}/commands`)),
   });
   await Promise.all((await dashboard.monitors()).map((monitor) => monitor.refresh()));
   const servers = members.map(({ address }) => address).join();
@@ -80,6 +80,24 @@ it.each([
     expect(all.dashboard).toMatchObject([{ id, title: expect.stringMatching(/^Server 1 /) }]);
   },
 );
+
+it("every interface names the voter that the ensemble waits for, and both ways out", async () => {
+  const ensemble = await create();
+  await waitForVoter(ensemble, (sid) => ensemble.start(sid));
+  const { top, status, ...all } = await reports(ensemble, [2, 3]);
+  expect(NEXT_STEPS.waiting).toMatch(/Start the absent server.*menagerie recover/);
+  for (const [name, report] of Object.entries(all))
+    expect(JSON.stringify(report), name).toContain(NEXT_STEPS.waiting);
+  expect(JSON.parse(all.ready)).toMatchObject({ safety_state: "waiting", safety_server: 1 });
+  expect(all.prometheus).toMatch(/^menagerie_safety_state\{state="waiting",.*server="1",.* 1/m);
+  const title = "The ensemble waits for server 1 to protect data";
+  for (const text of [status, top]) {
+    expect(text).toContain(title);
+    expect(text.replace(/\s+/g, " ")).toContain(NEXT_STEPS.waiting);
+  }
+  expect(all.doctor).toMatchObject([{ id: "ensemble-waits", problems: [expect.stringContaining(title)] }]);
+  expect(all.dashboard).toMatchObject([{ id: "ensemble-waits", title }]);
+});
 
 it("a member with doubtful txns serves, and reports them until they are acknowledged", async () => {
   const ensemble = await create();

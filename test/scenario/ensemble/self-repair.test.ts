@@ -1,5 +1,5 @@
 import { cpSync, readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { connect } from "../../../src/client/index.ts";
 import { range } from "../../support/data/storage.ts";
@@ -166,7 +166,7 @@ it("two members fetch a deleted or shortened log, and lost snapshots, from the t
   await expectServed(ensemble.members, "a", "b", "c", "d");
 });
 
-it.each(["an empty directory", "an older copy", "a deleted log"])(
+it.each(["an older copy", "a shortened log"])(
   "the ensemble halts while a member has writes that a quorum with %s lacked",
   async (replacement) => {
     await using ensemble = await startEnsemble();
@@ -176,11 +176,11 @@ it.each(["an empty directory", "an older copy", "a deleted log"])(
     await ensemble.leader();
     await write(ensemble, "b");
     await ensemble.stop(1, 3);
-    if (replacement === "a deleted log") rmSync(logWith(third, `/b-${COUNT}`)!);
-    else wipe(third);
-    if (replacement === "an older copy") cpSync(filesOf(second), filesOf(third), { recursive: true });
+    for (const path of pathsOf(third, replacement === "an older copy" ? "" : "log.")) rmSync(path);
+    for (const path of pathsOf(second, replacement === "an older copy" ? "" : "log."))
+      cpSync(path, join(filesOf(third), basename(path)));
     await ensemble.startMembers(2, 3);
-    if (replacement === "a deleted log")
+    if (replacement === "a shortened log")
       await expect
         .poll(() => second.log() + third.log(), { timeout: 30_000 })
         .toContain("has lost the committed txns");

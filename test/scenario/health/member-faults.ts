@@ -346,6 +346,7 @@ const APACHE = { "Zookeeper version": "3.9.4-0123abc, built on 2025-08-19 19:55 
 /** These faults need another release, a bug, hours of load or a broken machine. */
 const EDITED: Faults = {
   "ensemble-halted": () => examine(reporting(running(lost), { ...SAFETY, state: "halted" })),
+  "ensemble-waits": () => examine(reporting(running(lost), { ...SAFETY, state: "waiting" })),
   "server-stays-out": () =>
     examine([leaderOf(healthy), ...reporting(running(lost), { ...SAFETY, state: "staying-out" })]),
   "doubtful-txns": edited("follower", { zk_set_aside_doubtful: 1 }),

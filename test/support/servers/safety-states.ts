@@ -1,5 +1,5 @@
 // Brings real members into the states in which they protect data (docs/guides/recovery.md).
-import { renameSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { connect } from "../../../src/client/index.ts";
 import type { InProcessEnsemble } from "./in-process-ensemble.ts";
@@ -21,10 +21,24 @@ export async function halt(ensemble: InProcessEnsemble, start: Start): Promise<v
   await write(ensemble.member(1).clientPort, "/lost");
   await Promise.all([1, 3].map((id) => ensemble.stop(id)));
   ensemble.wipe(3);
+  cpSync(join(ensemble.member(2).dataDir, "version-2"), join(ensemble.member(3).dataDir, "version-2"), {
+    recursive: true,
+  });
   await Promise.all([2, 3].map(start));
   await ensemble.untilServing();
   await start(1);
   await ensemble.until("all halt", () => ensemble.ids.every((id) => stateOf(ensemble, id) === "halted"));
+}
+
+/** Server 2 waits for the stopped server 1, because server 3 has a new disk. All members must be stopped at first. */
+export async function waitForVoter(ensemble: InProcessEnsemble, start: Start): Promise<void> {
+  await Promise.all([1, 2, 3].map(start));
+  await ensemble.untilServing();
+  await write(ensemble.member(2).clientPort, "/data");
+  await Promise.all([1, 2, 3].map((id) => ensemble.stop(id)));
+  ensemble.wipe(3);
+  await Promise.all([2, 3].map(start));
+  await ensemble.until("server 2 waits", () => stateOf(ensemble, 2) === "waiting");
 }
 
 /** Server 1 starts with another ensemble's data, while 2 and 3 serve. All members must be new and stopped at first. */

@@ -79,6 +79,7 @@ export function ensembleStatus(invocation: Invocation<StatusFlags>): Promise<num
       ...roundTripLines(members),
       ...historyLines(members),
       ...findings.map((finding) => findingLine(finding, members.length === 1)),
+      ...findings.flatMap(({ id, advice }) => (id === "ensemble-waits" ? advice : [])),
       // The lines below describe the other members.
       ...gaps
         .filter((each) => !each.endsWith(NAME_ALL) && !each.endsWith(NAME_REACHABLE))

@@ -89,6 +89,33 @@ describe("the comparison with Apache", () => {
     });
   });
 
+  describe("a wait for an absent voter", () => {
+    const otherwise = { longestOutageMs: 0, clientOutagesMs: {}, sessionsLost: 0 };
+    const down = {
+      intervention: "the service",
+      unserved: scripted(50),
+      longestOutageMs: 9000,
+      sessionsLost: 9,
+    } as const;
+
+    test("excuses the person and the unserved writes only while it lasts", () => {
+      expect(shortfalls({ ...down, wait: { isCurrent: true, otherwise } })).toEqual([]);
+      expect(shortfalls({ ...down, wait: { isCurrent: false, otherwise } })).toEqual([
+        "unserved",
+        "intervention",
+      ]);
+    });
+
+    test("excuses no destroyed write, and no outage or lost session outside it", () => {
+      const wait = { isCurrent: true, otherwise: { ...otherwise, longestOutageMs: 9000, sessionsLost: 1 } };
+      expect(shortfalls({ ...down, destroyed: scripted(1), wait })).toEqual([
+        "destroyed",
+        "sessions",
+        "time",
+      ]);
+    });
+  });
+
   test("excuses a foreign member only while the others serve", () => {
     expect(shortfalls({ areOnlyForeignOut: true, intervention: "a member" })).toEqual([]);
     expect(shortfalls({ areOnlyForeignOut: true, intervention: "the service" })).toEqual(["intervention"]);

@@ -1,0 +1,417 @@
+// When a quorum with an empty voter serves, and when it waits (docs/internals/repair.md#waiting-for-an-absent-voter).
+import { describe, expect, it } from "vitest";
+import { ScriptedCluster, type ScriptedClusterOptions } from "../../sim/damage/scripted-cluster.ts";
+import { CONFIG_FILE } from "../../sim/virtual/virtual-config.ts";
+import type { VirtualMember } from "../../sim/virtual/virtual-member.ts";
+import { createPrng } from "../../src/base/prng.ts";
+import type { Client } from "../../src/client/index.ts";
+import { range } from "../support/data/storage.ts";
+import { leaderOf } from "./script.ts";
+
+const INIT_LIMIT_MS = 2000;
+const ALL = [1, 2, 3];
+
+type Outcome = "serves" | "loses the write" | "stalls" | `waits for ${number}`;
+
+const linesOf = (sids: readonly number[]): string[] =>
+  sids.map((sid) => `server.${sid}=s${sid}:2888:3888:participant;2181`);
+
+/** Simulated servers, by id. They have no checkers, because those assume that disks keep their data. */
+class Site {
+  readonly cluster: ScriptedCluster;
+  readonly #base: string;
+  readonly #configs = new Map<number, string>();
+
+  static run(options: Partial<ScriptedClusterOptions>, script: (site: Site) => Promise<void>): Promise<void> {
+    const defaults = { seed: 1, checkers: [], restartsMembers: false, hasSeveralEnsembles: true };
+    return ScriptedCluster.run({ ...defaults, ...options }, (cluster) => script(new Site(cluster)));
+  }
+
+  private constructor(cluster: ScriptedCluster) {
+    this.cluster = cluster;
+    this.#base = Buffer.from(this.member(1).disk.get(CONFIG_FILE)!)
+      .toString()
+      .replace(/^server\..*$/gm, "");
+  }
+
+  member(sid: number): VirtualMember {
+    return this.cluster.members[sid - 1]!;
+  }
+
+  /** Replaces the server lines of these servers. */
+  configure(sids: readonly number[], lines: readonly string[]): void {
+    for (const sid of sids) {
+      this.#configs.set(sid, [this.#base, ...lines].join("\n"));
+      this.member(sid).configure(this.#configs.get(sid)!);
+    }
+  }
+
+  start(...sids: number[]): void {
+    for (const sid of sids) this.member(sid).start();
+  }
+
+  kill(...sids: number[]): void {
+    for (const sid of sids) this.member(sid).kill();
+  }
+
+  empty(...sids: number[]): void {
+    for (const sid of sids) {
+      this.member(sid).emptyDisk();
+      if (this.#configs.has(sid)) this.member(sid).configure(this.#configs.get(sid)!);
+    }
+  }
+
+  async advance(ms: number): Promise<void> {
+    await this.cluster.clock.advance(ms);
+  }
+
+  serve(sids: readonly number[], ms = 4 * INIT_LIMIT_MS): Promise<boolean> {
+    return this.cluster.advanceUntil(ms, () => sids.every((sid) => this.member(sid).database !== undefined));
+  }
+
+  /** Whether any server serves a tree without this znode. */
+  lacks(path: string): boolean {
+    return this.cluster.members.some(
+      ({ database }) => database !== undefined && database.tree.lookup(path) <= 0,
+    );
+  }
+
+  async call(sids: readonly number[], work: (client: Client) => Promise<unknown>): Promise<void> {
+    const { client } = this.cluster.client(sids);
+    await this.cluster.clock.runUntil(work(client).then(() => client.close()));
+  }
+
+  write(sids: readonly number[], path: string): Promise<void> {
+    return this.call(sids, (client) => client.create(path));
+  }
+
+  /** Starts new servers, and writes `/data`. */
+  async found(sids: readonly number[]): Promise<void> {
+    this.start(...sids);
+    expect(await this.serve(sids)).toBe(true);
+    await this.write(sids, "/data");
+    await this.advance(300);
+  }
+
+  /** Founds the ensemble, and writes `/late` without those `behind`. Then all fail, and some lose their disks. */
+  async loseDisks(behind: readonly number[], emptied: readonly number[]): Promise<void> {
+    const all = this.cluster.members.map(({ sid }) => sid);
+    await this.found(all);
+    this.kill(...behind);
+    await this.write(
+      all.filter((sid) => !behind.includes(sid)),
+      "/late",
+    );
+    this.kill(...all);
+    this.empty(...emptied);
+  }
+
+  /** Runs `fault` after this many steps of the first election, counted from server 2's first epoch. */
+  duringFirstStart(steps: number, fault: () => void): void {
+    let left = steps;
+    this.cluster.onStep = () => {
+      if ((this.member(2).peer?.acceptedEpoch ?? 0) > 0 && left-- === 0) queueMicrotask(fault);
+    };
+  }
+
+  async outcome(sids: readonly number[], path = "/data"): Promise<Outcome> {
+    if (await this.serve(sids)) return this.lacks(path) ? "loses the write" : "serves";
+    const wait = this.cluster.members
+      .map(({ peer }) => peer?.safety)
+      .find((each) => each?.state === "waiting");
+    return wait === undefined ? "stalls" : `waits for ${wait.server}`;
+  }
+}
+
+describe("a first start", () => {
+  it.each([
+    { order: [1, 2, 3, 4, 5], leader: 3 },
+    { order: [5, 4, 3, 2, 1], leader: 5 },
+  ])("in the order $order elects server $leader as soon as a majority runs", ({ order, leader }) =>
+    Site.run({ voters: 5 }, async (site) => {
+      for (const sid of order.slice(0, 2)) {
+        site.start(sid);
+        await site.advance(1000);
+      }
+      site.start(order[2]!);
+      expect(await site.serve(order.slice(0, 3), INIT_LIMIT_MS / 2)).toBe(true);
+      site.start(...order.slice(3));
+      expect(await site.serve(order)).toBe(true);
+      expect(leaderOf(site.cluster)).toBe(leader);
+    }),
+  );
+
+  it.each(range(1, 40))("serves if one of two dies midway, and the third starts (seed %i)", (seed) =>
+    Site.run({ seed }, async (site) => {
+      const victim = 1 + (seed % 2);
+      site.duringFirstStart(2 * seed, () => site.kill(victim));
+      site.start(1, 2);
+      await site.advance(1500);
+      site.kill(victim);
+      await site.advance(2 * INIT_LIMIT_MS);
+      site.start(3);
+      expect(await site.serve([3 - victim, 3])).toBe(true);
+    }),
+  );
+
+  it.each(range(1, 20))("serves if one of two restarts midway (seed %i)", (seed) =>
+    Site.run({ seed }, async (site) => {
+      const victim = 1 + (seed % 2);
+      site.duringFirstStart(seed, () => {
+        site.kill(victim);
+        site.start(victim);
+      });
+      site.start(1, 2);
+      await site.advance(1500);
+      expect(await site.serve([1, 2])).toBe(true);
+    }),
+  );
+});
+
+describe("a new voter counts", () => {
+  it("if it first starts while another is down", () =>
+    Site.run({}, async (site) => {
+      await site.found([1, 2]);
+      site.kill(2);
+      await site.advance(2 * INIT_LIMIT_MS);
+      site.start(3);
+      expect(await site.outcome([1, 3])).toBe("serves");
+    }));
+
+  it.each([[[1, 2]], [ALL]])("when a single server grows to three, and %j start", (sids) =>
+    Site.run({}, async (site) => {
+      site.configure([1], ["standaloneEnabled=true", "clientPort=2181"]);
+      site.start(1);
+      await site.advance(500);
+      await site.write([1], "/data");
+      site.kill(1);
+      site.configure([1], linesOf(ALL));
+      site.start(...sids);
+      expect(await site.outcome(sids)).toBe("serves");
+    }),
+  );
+
+  it("when three grow to five, and 1, 4 and 5 start", () =>
+    Site.run({ voters: 5 }, async (site) => {
+      site.configure(ALL, linesOf(ALL));
+      await site.found(ALL);
+      site.kill(...ALL);
+      site.configure(ALL, linesOf(range(1, 5)));
+      site.start(1, 4, 5);
+      expect(await site.outcome([1, 4, 5])).toBe("serves");
+    }));
+
+  it("when three grow to five by a rolling restart", () =>
+    Site.run({ voters: 5 }, async (site) => {
+      site.configure(ALL, linesOf(ALL));
+      await site.found(ALL);
+      site.start(4, 5);
+      for (const sid of ALL) {
+        site.kill(sid);
+        site.configure([sid], linesOf(range(1, 5)));
+        await site.advance(300);
+        site.start(sid);
+        await site.advance(INIT_LIMIT_MS);
+      }
+      expect(await site.outcome(range(1, 5))).toBe("serves");
+    }));
+
+  it("when three grow to five by reconfig, and two old ones die", () =>
+    Site.run({ voters: 5, settings: ["reconfigEnabled=true"] }, async (site) => {
+      site.configure(ALL, linesOf(ALL));
+      await site.found(ALL);
+      for (const sid of [4, 5]) {
+        site.configure([sid], linesOf([...ALL, sid]));
+        site.start(sid);
+        await site.serve([sid]);
+      }
+      await site.call([1], (client) => client.reconfig({ joining: linesOf([4, 5]) }));
+      site.kill(2, 3);
+      expect(await site.outcome([1, 4, 5])).toBe("serves");
+    }));
+});
+
+describe("a leader that has just served counts an emptied voter", () => {
+  // The next server is replaced shortly after the previous process has started, as with a probe of the port.
+  const replacements = [50, 100, 200, 400].flatMap((gapMs) =>
+    [0, 30].flatMap((diskMs) => ["321", "123", "231"].map((order) => ({ gapMs, diskMs, order }))),
+  );
+
+  it.each(replacements)("so that a rolling replacement keeps the tree (%j)", ({ gapMs, diskMs, order }) =>
+    Site.run({}, async (site) => {
+      await site.found(ALL);
+      for (const sid of [...order].map(Number)) {
+        site.member(sid).stop();
+        await site.advance(200);
+        site.empty(sid);
+        await site.advance(2 * INIT_LIMIT_MS);
+        site.start(sid);
+        site.member(sid).diskSlowerByMs = diskMs;
+        await site.cluster.advanceUntil(INIT_LIMIT_MS, () => site.member(sid).peer !== undefined);
+        await site.advance(gapMs - 50);
+      }
+      expect(await site.outcome(ALL)).toBe("serves");
+    }),
+  );
+
+  it.each([
+    [200, "serves"],
+    [2 * INIT_LIMIT_MS, "waits for 1"],
+  ])("only within initLimit: after %i ms, it %s", (awayMs, outcome) =>
+    Site.run({}, async (site) => {
+      await site.found(ALL);
+      site.kill(1);
+      await site.write([3], "/late");
+      site.empty(2);
+      await site.advance(awayMs);
+      site.start(2);
+      expect(await site.outcome([2, 3], "/late")).toBe(outcome);
+    }),
+  );
+});
+
+describe("after a lost disk", () => {
+  const groups = [
+    "group.1=1:2:3",
+    "group.2=4:5:6",
+    "group.3=7:8:9",
+    ...range(1, 9).map((n) => `weight.${n}=1`),
+  ];
+  const weights = ["group.1=1:2:3", "weight.1=1", "weight.2=1", "weight.3=0"];
+
+  it.each([
+    { name: "the holder is absent", behind: [1], emptied: [2], started: [1, 2], outcome: "waits for 3" },
+    {
+      name: "an observer runs",
+      observers: 1,
+      behind: [1, 4],
+      emptied: [2],
+      started: [1, 2, 4],
+      outcome: "waits for 3",
+    },
+    {
+      name: "the holders' group is absent",
+      voters: 9,
+      lines: groups,
+      behind: [1, 2, 3, 6],
+      emptied: [4, 5],
+      started: range(1, 6),
+      outcome: "waits for 7",
+    },
+    {
+      name: "only an observer is empty",
+      observers: 2,
+      behind: [1],
+      emptied: [4],
+      started: [1, 2, 4],
+      outcome: "serves",
+    },
+    { name: "both of two voters run", voters: 2, emptied: [2], started: [1, 2], outcome: "serves" },
+    {
+      name: "the absent voter is a fourth one",
+      voters: 4,
+      behind: [1],
+      emptied: [2],
+      started: ALL,
+      outcome: "serves",
+    },
+    {
+      name: "the absent voter has no weight",
+      lines: weights,
+      emptied: [2],
+      started: [1, 2],
+      outcome: "serves",
+    },
+  ])(
+    "the ensemble $outcome if $name",
+    ({ voters = 3, observers = 0, lines, behind = [], emptied, started, outcome }) =>
+      Site.run({ voters, observers }, async (site) => {
+        if (lines !== undefined) site.configure(range(1, voters), [...linesOf(range(1, voters)), ...lines]);
+        await site.loseDisks(behind, emptied);
+        site.start(...started);
+        expect(await site.outcome(started, "/late")).toBe(outcome);
+      }),
+  );
+
+  it("one of two voters serves with its oracle's consent", () =>
+    Site.run({ voters: 2, settings: ["oraclePath=/oracle"] }, async (site) => {
+      for (const sid of [1, 2]) site.member(sid).disk.put("/oracle", Buffer.from(sid === 1 ? "1" : "0"));
+      await site.loseDisks([], [2]);
+      site.start(1);
+      expect(await site.outcome([1], "/late")).toBe("serves");
+    }));
+
+  it("an intact voter, an empty one and one with a destroyed log serve", () =>
+    Site.run({}, async (site) => {
+      await site.loseDisks([], [2]);
+      const { disk } = site.member(3);
+      const log = "/data/version-2/log.100000001";
+      disk.put(log, Buffer.from(disk.get(log)!).fill(0x55, 0, 4000));
+      site.start(...ALL);
+      expect(await site.outcome(ALL, "/late")).toBe("serves");
+    }));
+
+  it("the wait ends if the absent voter starts with an empty directory", () =>
+    Site.run({}, async (site) => {
+      await site.loseDisks([], [2, 3]);
+      site.start(1, 2);
+      expect(await site.outcome([1, 2])).toBe("waits for 3");
+      site.start(3);
+      expect(await site.outcome(ALL, "/late")).toBe("serves");
+      expect(ALL.map((sid) => site.member(sid).peer!.safety)).toEqual([undefined, undefined, undefined]);
+    }));
+
+  // The holder has recorded only a session as committed, so it joins, and asks for a snapshot without naming its last txn.
+  it.each(range(0, 11).flatMap((seed) => [0, 150].map((diskMs) => ({ seed, diskMs }))))(
+    "the write of a holder that returns during the wait is served (%j)",
+    ({ seed, diskMs }) =>
+      Site.run({ seed }, async (site) => {
+        await site.found(ALL);
+        const [behind, holder, emptied] = [0, 1, 2].map((at) => 1 + ((seed + at) % 3)) as [
+          number,
+          number,
+          number,
+        ];
+        site.kill(behind);
+        await site.call([holder], (client) => client.exists("/"));
+        await site.advance(1000);
+        await site.write([holder], "/late");
+        site.kill(holder);
+        site.empty(emptied);
+        site.start(behind, emptied);
+        // With a slow disk, the emptied voter elects the leader, but accepts its epoch later than the holder does.
+        await site.cluster.advanceUntil(INIT_LIMIT_MS, () => site.member(emptied).peer !== undefined);
+        site.member(emptied).diskSlowerByMs = diskMs;
+        await site.advance((diskMs === 0 ? 300 : 40) * seed);
+        site.start(holder);
+        expect(await site.outcome(ALL, "/late")).toBe("serves");
+      }),
+  );
+
+  it.each([
+    [3, 1],
+    [5, 1],
+    [5, 2],
+  ])("%i voters with %i lost disks keep every write, in any order of starts", async (voters, lostCount) => {
+    const rng = createPrng(voters * 10 + lostCount);
+    const all = range(1, voters);
+    const shuffled = (): number[] => {
+      const left = [...all];
+      return all.map(() => left.splice(rng.below(left.length), 1)[0]!);
+    };
+    for (const seed of range(1, 15)) {
+      const behind = shuffled().slice(0, rng.below((voters + 1) / 2));
+      await Site.run({ seed, voters }, async (site) => {
+        await site.loseDisks(behind, shuffled().slice(0, lostCount));
+        for (const sid of shuffled()) {
+          site.start(sid);
+          const gapMs = rng.below(3) === 0 ? 4500 : 600;
+          expect(await site.cluster.advanceUntil(gapMs, () => site.lacks("/late")), `seed ${seed}`).toBe(
+            false,
+          );
+        }
+        expect(await site.outcome(all, "/late"), `seed ${seed}`).toBe("serves");
+      });
+    }
+  });
+});
