@@ -1,5 +1,5 @@
 import { basename, resolve } from "node:path";
-import { decodeText, firstLine } from "../base/decode-text.ts";
+import { decodeText, firstLine, isMisread } from "../base/decode-text.ts";
 import type { Disk, DiskError, Rng } from "../base/ports.ts";
 import { Secret } from "../base/secret.ts";
 import { shownPasswordPath } from "../base/shown-path.ts";
@@ -49,6 +49,14 @@ async function readPassword(disk: Disk, path: string): Promise<BackupPassword> {
     );
   });
   const password = firstLine(bytes);
+  if (isMisread(password, bytes)) {
+    // Encrypted backups exist whose key derives from such a file, decoded as the advice says.
+    throw new BackupRejectedError(
+      "password",
+      `${path} is not UTF-8 text. To keep the key of existing backups, convert it with \`iconv -f WINDOWS-1252 -t UTF-8\`, ` +
+        'or with -f UTF-16 if it is that. If the result does not open them, see "Passwords" in docs/reference/backups.md',
+    );
+  }
   // Random bytes can have a line end near their start, which would silently make a very short password.
   if (password === "" || /[^\P{Cc}\t\r\n]/u.test(decodeText(bytes))) {
     throw new BackupRejectedError(

@@ -1,5 +1,7 @@
+import { isMisread, SAVE_AS_UTF8 } from "../base/decode-text.ts";
 import { FileSyntaxError } from "./config-error.ts";
 import { expandProperties, type Properties } from "./java-properties.ts";
+import { rejectZeros } from "./properties.ts";
 
 /** One login module of a section. */
 export interface JaasModule {
@@ -20,6 +22,7 @@ export function parseJaas(
   text: string,
   properties: Properties = new Map(),
 ): ReadonlyMap<string, readonly JaasModule[]> {
+  rejectZeros(text);
   const reader = new TokenReader(text);
   try {
     return readSections(reader, properties);
@@ -68,6 +71,8 @@ function readModule(reader: TokenReader, section: string, properties: Properties
     if (reader.peek() !== "=")
       throw reader.problem(`an option of ${module} has no "=". Write each option as name="value"`);
     reader.symbol("=", `after ${key}`);
+    if (isMisread(key + reader.peek()))
+      throw reader.problem(`an option of ${module} is not UTF-8. ${SAVE_AS_UTF8}`);
     options.set(key, expandProperties(reader.word('a value after "="'), properties));
   }
   reader.symbol(";", `after the options of ${module}`);

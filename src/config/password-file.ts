@@ -1,4 +1,5 @@
-import { decodeText } from "../base/decode-text.ts";
+import { Buffer } from "node:buffer";
+import { bufferOf, decodeText, isMisread, SAVE_AS_UTF8 } from "../base/decode-text.ts";
 import { FileSyntaxError } from "./config-error.ts";
 
 /** The realm of DIGEST-MD5 for clients, whatever the server's host (client-protocol 6.6). */
@@ -27,6 +28,7 @@ export function parsePasswordFile(bytes: Uint8Array): PasswordEntry[] {
     .forEach((text, at) => {
       const line = text.trim();
       if (line === "" || line.startsWith("#")) return;
+      if (isMisread(line, bytes)) throw new FileSyntaxError(at + 1, "the file is not UTF-8", SAVE_AS_UTF8);
       const [, user, realm, secret] = ENTRY.exec(line) ?? [];
       if (user === undefined)
         throw new FileSyntaxError(at + 1, "is not user:realm:hash, as the command passwd writes it");
@@ -35,18 +37,18 @@ export function parsePasswordFile(bytes: Uint8Array): PasswordEntry[] {
   return entries;
 }
 
-/** The file's text with this entry in place of the user's old one; everything else stays as it is. */
-export function withPassword(text: string, { user, realm, secret }: PasswordEntry): string {
-  const rest = withoutPassword(text, user, realm);
-  const end = rest === "" || rest.endsWith("\n") ? "" : "\n";
-  return `${rest}${end}${user}:${realm}:${secret}\n`;
+/** The file with this entry in place of the user's old one. Everything else keeps its bytes. */
+export function withPassword(bytes: Uint8Array, { user, realm, secret }: PasswordEntry): Buffer {
+  const rest = withoutPassword(bytes, user, realm);
+  const end = rest.length === 0 || rest.at(-1) === 0x0a ? "" : "\n";
+  return Buffer.concat([rest, Buffer.from(`${end}${user}:${realm}:${secret}\n`)]);
 }
 
-/** The file's text without the user's entry. */
-export function withoutPassword(text: string, user: string, realm: string): string {
-  const isOther = (line: string): boolean => !line.trimStart().startsWith(`${user}:${realm}:`);
-  return text
+/** The file without the user's entry. */
+export function withoutPassword(bytes: Uint8Array, user: string, realm: string): Buffer {
+  const lines = bufferOf(bytes)
+    .toString("latin1")
     .split(/(?<=\n|\r(?!\n))/)
-    .filter(isOther)
-    .join("");
+    .map((line) => Buffer.from(line, "latin1"));
+  return Buffer.concat(lines.filter((line) => !decodeText(line).trimStart().startsWith(`${user}:${realm}:`)));
 }

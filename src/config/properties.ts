@@ -1,3 +1,5 @@
+import { Buffer } from "node:buffer";
+import { bufferOf, decodeText, isMisread, lineCount } from "../base/decode-text.ts";
 import { FileSyntaxError } from "./config-error.ts";
 
 /** One `key = value` of a properties file, escapes resolved, nothing trimmed. */
@@ -16,6 +18,44 @@ export interface Property {
  */
 export function parseProperties(source: string): Property[] {
   return logicalLines(source).map(splitLine);
+}
+
+/** A property of a file. */
+export interface FileProperty extends Property {
+  /** The value as Java reads it, in ISO-8859-1. */
+  readonly javaValue: string;
+  /** Whether the value is not valid UTF-8, and therefore equals `javaValue`. */
+  readonly isLatin1: boolean;
+}
+
+/** Reads a properties file. Java's format is ISO-8859-1, but a line that is valid UTF-8 is read as that. @throws FileSyntaxError */
+export function readProperties(bytes: Uint8Array): FileProperty[] {
+  const javaText = propertiesText(bytes);
+  rejectZeros(javaText);
+  const utf8 = parseProperties(decodeText(Buffer.from(javaText, "latin1")));
+  return parseProperties(javaText).map((java, at) => {
+    const property = utf8[at]!;
+    const isLatin1 = isMisread(property.key + property.value, bytes);
+    return { ...(isLatin1 ? java : property), javaValue: java.value, isLatin1 };
+  });
+}
+
+/** A properties file with a character for each byte. It drops the byte order marks that joined files have on any line. */
+export function propertiesText(bytes: Uint8Array): string {
+  return bufferOf(bytes)
+    .toString("latin1")
+    .replace(/^(\xef\xbb\xbf)+/gm, "");
+}
+
+/** Java would read the zero bytes of UTF-16 as part of the keys, and then ignore those keys. @throws FileSyntaxError */
+export function rejectZeros(text: string): void {
+  const at = text.indexOf("\0");
+  if (at < 0) return;
+  throw new FileSyntaxError(
+    lineCount(text.slice(0, at)),
+    "there are zero bytes between the letters, as in UTF-16",
+    "Save the whole file as UTF-8; the > and >> of Windows PowerShell write UTF-16",
+  );
 }
 
 /** A property with its continuation lines joined and leading whitespace removed. Escapes are not resolved yet. */

@@ -4,7 +4,6 @@ import { join } from "node:path";
 import { Readable } from "node:stream";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { VERSIONS_NOTE } from "../../src/actions/versions-note.ts";
-import { GUESS_WARNING } from "../../src/cli/frame/input-encoding.ts";
 import { runZkCli } from "../../src/cli/shell/run-zk-cli.ts";
 import { type Client, connect } from "../../src/client/index.ts";
 import { SAVED } from "../support/repository/saved-text.ts";
@@ -44,9 +43,9 @@ const WAYS = Object.entries(SAVED);
 describe("a script through a pipe", () => {
   const SCRIPT = 'create /é\nset /é "déjà vu"\nget /é\n';
 
-  test.each(WAYS)("%s", async (name, save) => {
+  test.each(WAYS)("%s", async (_name, save) => {
     const { out, err, exitCode } = await run([], [save(SCRIPT)]);
-    expect(err).toBe(`${name === "ISO-8859-1" ? `${GUESS_WARNING}\n` : ""}Created /é\n`);
+    expect(err).toBe("Created /é\n");
     expect(exitCode).toBe(0);
     expect(out).toMatch(/^déjà vu$/m);
     expect(await dataOf("/é")).toBe("déjà vu");
@@ -83,15 +82,11 @@ describe("import", () => {
     2,
   );
 
-  test.each(WAYS)("%s", async (name, save) => {
+  test.each(WAYS)("%s", async (_name, save) => {
     const file = join(directory, "export.json");
     writeFileSync(file, save(`${EXPORT}\n`));
-    const err =
-      name === "ISO-8859-1"
-        ? `${file} is not saved as UTF-8: it is read as Western European text. If characters are wrong, save it as UTF-8 and import it again, overwriting the data\n`
-        : "";
     expect(await run(["import", file])).toMatchObject({
-      err: `${err}Note: ${VERSIONS_NOTE}.\n`,
+      err: `Note: ${VERSIONS_NOTE}.\n`,
       exitCode: 0,
     });
     expect(await dataOf("/é")).toBe("déjà vu");

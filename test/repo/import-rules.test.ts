@@ -43,7 +43,7 @@ describe("the import rules", () => {
       .filter((target) => !/^(\.\.\/)+(commands|frame|shell)\//.test(target));
     expect(loadedElsewhere).toEqual([]);
     const programs = files.flatMap(({ path }) => /^src\/cli\/([^/]+)$/.exec(path)?.[1] ?? []);
-    expect(programs.sort()).toEqual(["main.ts", "plain-text.ts", "tls-files.ts", "zk-server.ts"]);
+    expect(programs.sort()).toEqual(["main.ts", "tls-files.ts", "zk-server.ts"]);
   });
 
   it("keep test/support independent of the benchmarks and the reliability tools", () => {

@@ -40,7 +40,7 @@ test("start, status, create, restart, get, stop", () => {
   expect(zkCli("get", "/a")).toContain("\ntwo words\n");
   expect(checkout.run("zkCli.cmd", ["-server", server, "get", "/none"]).exitCode).toBe(1);
   const script = join(checkout.root, "script.txt");
-  writeFileSync(script, "\ufeffset /a three\r\nget /a\r\n", "utf16le");
+  writeFileSync(script, "\ufeffset /a three\r\nget /a\r\n");
   expect(checkout.run("zkCli.cmd", ["-server", server], script).text).toContain("\nthree\n");
   expect(zkServer("stop")).toContain("Stopping zookeeper ... STOPPED\n");
   expect(zkServer("stop")).toContain("no zookeeper to stop");

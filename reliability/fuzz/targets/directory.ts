@@ -11,7 +11,7 @@ import { joinRecords, splitRecords, type Target, texts } from "../target.ts";
 
 /** `acceptedEpoch` and `currentEpoch`. A second start must find the epochs that the first one has accepted. */
 export function epochFiles(): Target {
-  const saved = [Buffer.from("\ufeff12\r\n", "utf16le"), Buffer.from("\ufeff1\n")];
+  const saved = [Buffer.from("\ufeff12\r\n"), Buffer.from("\ufeff1\n")];
   return {
     seeds: [texts("7", "7"), texts("1000", "3 damaged"), texts("2"), saved].map(joinRecords),
     rejections: [StartRejectedError],

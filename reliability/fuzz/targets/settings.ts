@@ -18,12 +18,15 @@ const BASE = "dataDir=/data\ninitLimit=5\nsyncLimit=2\n";
 const JAAS = `/* users */ Server { org.apache.zookeeper.server.auth.DigestLoginModule required
   user_bob="p\\"w" user_al=x; }; // peers
 QuorumLearner { com.sun.security.auth.module.Krb5LoginModule optional useKeyTab=true keyTab="/k" principal="zk/_HOST@R"; };`;
-const PASSWORDS = withPassword("# users\n", { user: "bob", realm: "zk-sasl-md5", secret: "ab".repeat(16) });
+const PASSWORDS = String(
+  withPassword(Buffer.from("# users\n"), {
+    user: "bob",
+    realm: "zk-sasl-md5",
+    secret: "ab".repeat(16),
+  }),
+);
 
-const inEncodings = (text: string): Buffer[] => [
-  ...texts(text, `\ufeff${text}`),
-  Buffer.from(`\ufeff${text}`, "utf16le"),
-];
+const inEncodings = (text: string): Buffer[] => texts(text, `\ufeff${text}`);
 
 /** Valid values for the options that accept neither the text of their default nor 1. */
 const VALUES: Readonly<Record<string, string>> = {

@@ -1,7 +1,6 @@
-import { decodeText } from "../../base/decode-text.ts";
 import { shownValueOf } from "../../base/shown-path.ts";
 import { FileSyntaxError } from "../../config/config-error.ts";
-import { type Property, parseProperties } from "../../config/properties.ts";
+import { type Property, readProperties } from "../../config/properties.ts";
 import { parseJvmFlags, splitFlags } from "../../config/settings.ts";
 import { hasComment } from "../../config/value-warnings.ts";
 import { CliError, CliExit } from "../frame/cli-error.ts";
@@ -89,10 +88,13 @@ export class ProvidedProperties {
 
 function propertiesOf({ name, bytes }: PropertiesFile): Property[] {
   try {
-    return parseProperties(decodeText(bytes));
+    return readProperties(bytes);
   } catch (error) {
     if (!(error instanceof FileSyntaxError)) throw error;
     const { line, message, advice } = error;
-    throw new CliError(`${name} line ${line}: ${message} ${advice}`, CliExit.badConfiguration);
+    throw new CliError(
+      `${name} line ${line}: ${message.replace(/\.?$/, ".")} ${advice}`,
+      CliExit.badConfiguration,
+    );
   }
 }

@@ -1,6 +1,7 @@
 import { decodeText } from "../../base/decode-text.ts";
-import { ConfigError } from "../config-error.ts";
+import { ConfigError, parseFile } from "../config-error.ts";
 import { readFileOnDisk } from "../load.ts";
+import { rejectZeros } from "../properties.ts";
 import { splitFlags } from "../settings.ts";
 import { UNKNOWN, type Variables } from "./assignments.ts";
 
@@ -49,14 +50,16 @@ export function flagFileOf(flag: string): string | undefined {
 function expanded(flag: string): string[] {
   const file = flagFileOf(flag);
   if (file === undefined || file.includes(UNKNOWN)) return [flag];
+  let bytes: Uint8Array | undefined;
   try {
-    const bytes = readFileOnDisk(file);
-    if (bytes === undefined) return [flag];
-    return splitQuoted(decodeText(bytes).replace(/("[^"]*"|'[^']*')|#.*/g, "$1"));
+    bytes = readFileOnDisk(file);
   } catch (error) {
-    if (error instanceof ConfigError) return [flag];
-    throw error;
+    if (!(error instanceof ConfigError)) throw error;
   }
+  if (bytes === undefined) return [flag];
+  const text = decodeText(bytes);
+  parseFile(file, () => rejectZeros(text));
+  return splitQuoted(text.replace(/("[^"]*"|'[^']*')|#.*/g, "$1"));
 }
 
 /** Unlike the scripts, the JVM keeps quoted blanks and removes the quotes. */

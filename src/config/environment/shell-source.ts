@@ -4,14 +4,16 @@ import { shellWords } from "../../base/shell-words.ts";
 /** The name under which bash runs, and reports, a converted file. */
 export const CONVERTED_NAME = "/dev/fd/4";
 
-/** The text of a shell file in any encoding, with Unix line endings. */
+/** The text of a shell file, with Unix line endings. */
 export function decodeShellFile(bytes: Uint8Array): string {
-  return decodeText(bytes).replace(/\r\n?/g, "\n");
+  return decodeText(bytes)
+    .replace(/\r\n?/g, "\n")
+    .replace(/(?<=\n)\ufeff/g, "");
 }
 
 /**
- * The bash command with which every launcher and `check` run a file such as `java.env`. Bash cannot read byte order
- * marks, UTF-16 or the line endings of Windows, so a file that is not plain UTF-8 is converted. Its text is still
+ * The bash command that runs a file such as `java.env`, as `bin/zkEnv.sh` does. Bash cannot read a byte order
+ * mark or the line endings of Windows, so a file with those is converted. Its text is still
  * sourced, so that `return` works, and `BASH_SOURCE` is replaced, so that it finds the files beside it.
  */
 export function sourceCommand(path: string, bytes: Buffer): string {

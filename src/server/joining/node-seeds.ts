@@ -1,4 +1,4 @@
-import { decodeText } from "../../base/decode-text.ts";
+import { decodeText, isMisread, SAVE_AS_UTF8 } from "../../base/decode-text.ts";
 import type { Disk } from "../../base/ports.ts";
 import { shownPasswordPath } from "../../base/shown-path.ts";
 import { connect, dialOptions } from "../../client/connect.ts";
@@ -39,6 +39,7 @@ async function loginOf({ authFile, authScheme }: JoiningConfig, disk: Disk): Pro
     throw shown === authFile ? error : new Error(`member.authFile ${shown} cannot be read (${error.code})`);
   });
   const [line = ""] = decodeText(bytes).split(/[\r\n]/, 1);
+  if (isMisread(line, bytes)) throw new Error(`${authFile} (member.authFile) is not UTF-8. ${SAVE_AS_UTF8}`);
   const colon = line.indexOf(":");
   if (colon < 1) throw new Error(`the first line of ${authFile} (member.authFile) must be user:password`);
   if (authScheme === "digest") return { auth: [{ scheme: "digest", auth: line }] };

@@ -62,7 +62,7 @@ export class EpochFiles {
   async #readText(name: EpochName): Promise<string | undefined> {
     const path = pathIn(this.#directory, name);
     if ((await this.#disk.size(path)) === undefined) return undefined;
-    // Accept any text encoding and surrounding whitespace, because some guides tell operators to write these files.
+    // Accept a byte order mark and surrounding whitespace, because some guides tell operators to write these files.
     return decodeText(await this.#disk.readFile(path)).trim();
   }
 

@@ -1,6 +1,6 @@
 import { existsSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { decodeText } from "../../base/decode-text.ts";
+import { decodeText, SAVE_AS_UTF8 } from "../../base/decode-text.ts";
 import { replaceFileSync } from "../../base/replace-file.ts";
 import { makeDirectory } from "../../storage/node-directory.ts";
 import { permissionsOf } from "../posix-acl.ts";
@@ -43,5 +43,10 @@ export function replaceFiles(folder: string, files: Files): void {
 }
 
 export function readIfThere(...path: string[]): string | undefined {
-  return existsSync(join(...path)) ? decodeText(readFileSync(join(...path))) : undefined;
+  const file = join(...path);
+  if (!existsSync(file)) return undefined;
+  const text = decodeText(readFileSync(file));
+  // In UTF-16, a list of revoked certificates would seem to have none.
+  if (text.includes("\0")) throw new CertsError(`${file} is not UTF-8. ${SAVE_AS_UTF8}`);
+  return text;
 }

@@ -1,6 +1,6 @@
 import { posix } from "node:path";
 import { isDeepStrictEqual } from "node:util";
-import { decodeText } from "../../base/decode-text.ts";
+import { decodeText, isMisread } from "../../base/decode-text.ts";
 import { Secret } from "../../base/secret.ts";
 import { type EffectiveSettings, HIDDEN, isSecretKey, SHARED_OPTIONS } from "./effective-settings.ts";
 
@@ -78,7 +78,8 @@ function isSame(key: string, a: string | null, b: string | null): boolean {
 
 function meaningOf(key: string, written: string | null): unknown {
   // Apache reads zoo.cfg as ISO-8859-1.
-  const text = written && /^[\0-\xff]*$/.test(written) ? decodeText(Buffer.from(written, "latin1")) : written;
+  const utf8 = written && /^[\0-\xff]*$/.test(written) && decodeText(Buffer.from(written, "latin1"));
+  const text = utf8 && !isMisread(utf8) ? utf8 : written;
   if (text && isPath(key)) return posix.join(text, ".");
   const option = SHARED_OPTIONS.get(key);
   if (option === undefined) return text;

@@ -6,7 +6,7 @@ import {
   type SecureContext,
   type SecureContextOptions,
 } from "node:tls";
-import { decodeText, lineCount } from "../../base/decode-text.ts";
+import { decodeText, isMisread, lineCount, SAVE_AS_UTF8 } from "../../base/decode-text.ts";
 import type { Secret } from "../../base/secret.ts";
 import { reasonWithoutPath, shownPasswordPath, shownPath } from "../../base/shown-path.ts";
 import type { Trust } from "./chain-validation.ts";
@@ -93,6 +93,7 @@ export async function readTlsFiles(settings: TlsSettings, readFile: ReadTlsFile)
     const password = passwordPath
       ? passwordIn(
           await read(`the password file of the ${what}`, passwordPath, shownPasswordPath(passwordPath)),
+          what,
         )
       : text?.reveal();
     return { name, bytes: await read(`the ${what}`, name), password };
@@ -248,6 +249,9 @@ function skippedListWarnings({ trustStore, crlFile }: TlsFiles): string[] {
 }
 
 /** The line end and blank lines after the password belong to the file, not to the password. */
-function passwordIn(bytes: Uint8Array): string {
-  return decodeText(bytes).replace(/[\r\n]\s*$/, "");
+function passwordIn(bytes: Uint8Array, store: string): string {
+  const text = decodeText(bytes);
+  if (isMisread(text, bytes))
+    throw new StoreError(`the password file of the ${store} is not UTF-8. ${SAVE_AS_UTF8}`);
+  return text.replace(/[\r\n]\s*$/, "");
 }

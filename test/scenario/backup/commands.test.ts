@@ -147,6 +147,7 @@ describe("menagerie backup and restore", () => {
   test("explain mistakes, and write nothing", async () => {
     const { run, disk, http } = await serverWith({ dataLogDir: "/log" });
     disk.put("/random", Buffer.from([65, 10, 1, 2, 3]));
+    disk.put("/latin", Buffer.from("s3cr3té", "latin1"));
     disk.put("/fenced/version-2/snapshot.0", disk.get("/data/version-2/snapshot.0")!);
     disk.put("/fenced/version-2/currentEpoch", Buffer.from("1 damaged"));
     const mistakes: [BackupVerb, Partial<BackupFlags>, string][] = [
@@ -157,6 +158,7 @@ describe("menagerie backup and restore", () => {
       ["backup", { dataDir: "/nowhere" }, "has no snapshot"],
       ["backup", { location: "gs://bucket" }, "is not a file, a directory or s3"],
       ["backup", { passwordFile: "/nowhere" }, "cannot be read"],
+      ["backup", { passwordFile: "/latin" }, "iconv -f WINDOWS-1252 -t UTF-8"],
       ["backup", { passwordFile: "/random" }, "not text"],
       ["restore", { dataDir: "", yes: true }, "is empty"],
       ["restore", { dataLogDir: "/new", yes: true }, "needs --data-dir"],

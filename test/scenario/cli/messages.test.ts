@@ -213,7 +213,7 @@ test("warnings reach standard error, or the result with --json", () =>
     expect((await run("move P/a P/e")).err).toEqual(warning);
   }));
 
-test("import names its input, guesses an encoding aloud, and passes on the server's code", () =>
+test("import names its input, refuses another encoding, and passes on the server's code", () =>
   withTree(async (run, t) => {
     const text = JSON.stringify({
       format: "menagerie-znodes/1",
@@ -222,10 +222,10 @@ test("import names its input, guesses an encoding aloud, and passes on the serve
     });
     t.file("latin", gzipSync(Buffer.from(text, "latin1")));
     expect((await run("import -", { input: "[]" })).err).toMatch(/^The input is not an export/);
-    expect((await run("import D/latin")).err).toMatch(
-      /^D\/latin is not saved as UTF-8.*\nNothing was imported: P\/x\/y needs/,
-    );
-    expect(JSON.parse((await run("import D/latin --json")).err).error.code).toBe("NONODE");
+    expect((await run("import D/latin")).err).toMatch(/^D\/latin is not UTF-8/);
+    t.file("orphan", gzipSync(text));
+    expect((await run("import D/orphan")).err).toMatch(/^Nothing was imported: P\/x\/y needs/);
+    expect(JSON.parse((await run("import D/orphan --json")).err).error.code).toBe("NONODE");
   }));
 
 test("--ttl explains what the servers need", () =>

@@ -3,7 +3,7 @@ import { writeFileSync } from "node:fs";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { inspectHost } from "../../../src/cli/installation/script-environment.ts";
 import { Checkout } from "../../support/repository/checkout.ts";
-import { SAVED } from "../../support/repository/saved-text.ts";
+import { SAVED, UTF16 } from "../../support/repository/saved-text.ts";
 
 /** What the scripts source. */
 let checkout: Checkout;
@@ -29,6 +29,14 @@ test.each(Object.entries(SAVED))("zookeeper-env.sh and java.env: %s", async (_na
   expect(stdout).toContain('"-Dzookeeper.snapCount=7" "-Done=bär"');
   expect(stdout).toContain("/lögs/zookeeper-zk-server-host.out");
   expect(stdout).toContain("zk.log");
+});
+
+test.each(Object.entries(UTF16))("java.env is refused as %s", async (_name, save) => {
+  writeFileSync(checkout.path("conf/java.env"), save("JVMFLAGS=-Done=1\n"));
+  const { code, stderr } = await checkout.run("bin/zkServer.sh", ["print-cmd"]);
+  expect([code, stderr]).toEqual([2, expect.stringContaining("java.env is not UTF-8")]);
+  const { environment } = inspectHost(checkout.path("conf/zoo.cfg"), { PATH: process.env.PATH });
+  expect(environment.fatal).toContain("java.env is not UTF-8");
 });
 
 test("a continued line with Windows line endings", async () => {

@@ -5,6 +5,7 @@ import { defaultRealmIn } from "../../../src/config/kerberos-realm.ts";
 import { readLoginSection, userIdentityOf } from "../../../src/config/login-section.ts";
 import { parsePasswordFile, withoutPassword } from "../../../src/config/password-file.ts";
 import { readJaasSection } from "../../../src/config/resolve/resolve-login.ts";
+import { GBK_COMMENT } from "../../support/repository/saved-text.ts";
 
 const section = (text: string) => parseJaas(`S { ${text}; };`).get("S")!;
 
@@ -65,14 +66,25 @@ test("the search for a realm continues after an include without one", () => {
 test("a password entry may be indented or in upper case, and is removed by its exact user and realm", () => {
   const [entry, others] = [`  a:r:${"F".repeat(32)}\n`, "a:r2:0\nba:r:0\n"];
   expect(parsePasswordFile(Buffer.from(entry))).toEqual([{ user: "a", realm: "r", secret: "f".repeat(32) }]);
-  expect(withoutPassword(entry + others, "a", "r")).toBe(others);
+  expect(String(withoutPassword(Buffer.from(entry + others), "a", "r"))).toBe(others);
 });
 
-test.each(["utf8", "utf16le"] as const)("a JAAS file in %s may have a byte order mark", (encoding) => {
-  const bytes = Buffer.from('\ufeffS { M required user_a="é"; };', encoding);
+const JAAS = 'S { M required user_a="é"; };';
+
+test("a JAAS file may have a byte order mark, and a comment in any encoding", () => {
+  const bytes = Buffer.concat([Buffer.from(`\ufeff${JAAS}\n//`), GBK_COMMENT]);
   expect(
     readJaasSection("f", "S", () => bytes)
       ?.users.get("a")
       ?.reveal(),
   ).toBe("é");
+});
+
+test.each(["latin1", "utf16le"] as const)("a JAAS file with a password in %s is refused", (encoding) => {
+  expect(() => readJaasSection("f", "S", () => Buffer.from(JAAS, encoding))).toThrow(/^f line 1: .*as UTF-8/);
+});
+
+test("removing a user keeps the bytes of a comment", () => {
+  const bytes = Buffer.concat([Buffer.from(`\ufeffa:r:${"0".repeat(32)}\n`), GBK_COMMENT]);
+  expect(withoutPassword(bytes, "a", "r")).toEqual(GBK_COMMENT);
 });

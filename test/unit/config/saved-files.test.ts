@@ -28,7 +28,13 @@ beforeAll(() => mkdirSync(dataDir));
 afterAll(() => rmSync(root, { recursive: true }));
 
 describe.each(Object.keys(FILES) as (keyof typeof FILES)[])("%s", (saved) => {
-  test.each(Object.entries({ ...SAVED, "joined from files with marks": joined }))("%s", (_name, save) => {
+  test.each(
+    Object.entries({
+      ...SAVED,
+      "joined from files with marks": joined,
+      "ISO-8859-1": (text: string) => Buffer.from(text, "latin1"),
+    }),
+  )("%s", (_name, save) => {
     for (const [name, text] of Object.entries(FILES)) writeFileSync(join(root, name), text);
     const clean = load();
     expect(clean.files).toMatchObject({ dataDir, serverId: 2 });
@@ -36,4 +42,14 @@ describe.each(Object.keys(FILES) as (keyof typeof FILES)[])("%s", (saved) => {
     writeFileSync(join(root, saved), save(FILES[saved]));
     expect(load()).toEqual(clean);
   });
+});
+
+test("a missing data directory whose name is in GBK is refused", () => {
+  writeFileSync(join(root, "zoo.cfg"), `dataDir=${root}/\xc4\xbf\xb1\xb1\n`, "latin1");
+  expect(load).toThrow("Save the file as UTF-8");
+});
+
+test("a system property that was not UTF-8 is refused", () => {
+  writeFileSync(join(root, "zoo.cfg"), `dataDir=${dataDir}\n`);
+  expect(() => loadConfig(join(root, "zoo.cfg"), ["-Da=s3cr3t\ufffd"])).toThrow(/^-Da is not UTF-8/);
 });

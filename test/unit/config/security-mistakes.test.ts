@@ -49,8 +49,8 @@ describe("a JAAS file", () => {
 it.each(["\r", "\r\n"])("deletes exactly one user from a password file with the line end %j", (end) => {
   const file = (...users: string[]) => users.map((user) => `${user}:realm:${"0".repeat(32)}${end}`).join("");
 
-  expect(withoutPassword(file("a", "b"), "a", "realm")).toBe(file("b"));
-  expect(withoutPassword(file("a", "b"), "b", "realm")).toBe(file("a"));
+  expect(String(withoutPassword(Buffer.from(file("a", "b")), "a", "realm"))).toBe(file("b"));
+  expect(String(withoutPassword(Buffer.from(file("a", "b")), "b", "realm"))).toBe(file("a"));
 });
 
 it("takes the JVM's trust store and revocation switch where the ssl keys are not set", () => {

@@ -5,15 +5,24 @@ import { escapeValue } from "../../../src/config/properties.ts";
 import { readSettings } from "../../../src/config/settings.ts";
 import { systemProperties } from "../../../src/config/system-properties.ts";
 import { isImplicitlyRelative, pathWarning } from "../../../src/config/value-warnings.ts";
+import { GBK_COMMENT, UTF16 } from "../../support/repository/saved-text.ts";
 
 const read = (text: string, encoding?: BufferEncoding) => readSettings("f", Buffer.from(text, encoding));
 
-test.each([
-  ["a=é\na=é", "utf8"],
-  ["\ufeff\na=é", "utf16le"],
-] as const)("%j in %s is neither a guess nor a conflict", (text, encoding) => {
-  const { value, isGuess, overriddenLine } = read(text, encoding).get("a")!;
-  expect([value, isGuess, overriddenLine]).toEqual(["é", undefined, undefined]);
+test("a repeated value is no conflict", () => {
+  expect(read("a=é\na=é").get("a")).not.toHaveProperty("overriddenLine");
+});
+
+test("a line in another encoding does not change how the others are read", () => {
+  const settings = readSettings(
+    "f",
+    Buffer.concat([GBK_COMMENT, Buffer.from("a=é\n", "latin1"), Buffer.from("b=北京")]),
+  );
+  expect([...settings.values()].map(({ value }) => value)).toEqual(["é", "北京"]);
+});
+
+test.each(Object.entries(UTF16))("%s is refused", (_name, save) => {
+  expect(() => readSettings("f", save("a=1\n"))).toThrow("Save the whole file as UTF-8");
 });
 
 test("a no-break space stays in its key, so that the line can be reported", () => {

@@ -1,5 +1,4 @@
 import { readFileSync, realpathSync, statSync } from "node:fs";
-import { decodeText } from "../../../base/decode-text.ts";
 import { replaceFileSync } from "../../../base/replace-file.ts";
 import type { Secret } from "../../../base/secret.ts";
 import { FileSyntaxError } from "../../../config/config-error.ts";
@@ -42,11 +41,11 @@ export async function passwd(
   };
   try {
     const old = read(file);
-    const users = parsePasswordFile(Buffer.from(old ?? "")).filter(({ realm }) => realm === CLIENT_REALM);
+    const users = parsePasswordFile(old).filter(({ realm }) => realm === CLIENT_REALM);
     const isKnown = users.some((entry) => entry.user === user);
     if (options.delete === true) {
       if (!isKnown) return rejected(`${file} has no user ${user}`, ExitCode.unexpected);
-      replace(file, withoutPassword(old ?? "", user, CLIENT_REALM));
+      replace(file, withoutPassword(old, user, CLIENT_REALM));
       output.out(`${user} is no longer in ${file}\n`);
       return ExitCode.ok;
     }
@@ -57,7 +56,7 @@ export async function passwd(
     const password = await readSecret(`New password of ${user}`);
     if (password === undefined) return rejected(`No password: ${file} stays as it is`, ExitCode.unexpected);
     const secret = hashed(user, password.reveal());
-    replace(file, withPassword(read(file) ?? "", { user, realm: CLIENT_REALM, secret }));
+    replace(file, withPassword(read(file), { user, realm: CLIENT_REALM, secret }));
     output.out(isKnown ? `${user} has a new password in ${file}\n` : `${user} is in ${file} now\n`);
     return ExitCode.ok;
   } catch (error) {
@@ -77,17 +76,17 @@ function nameProblem(user: string): string | undefined {
   return new SaslScheme(undefined).isValid(user) ? undefined : "an ACL could not name it";
 }
 
-function read(file: string): string | undefined {
+function read(file: string): Uint8Array {
   try {
-    return decodeText(readFileSync(file));
+    return readFileSync(file);
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === "ENOENT") return undefined;
+    if ((error as NodeJS.ErrnoException).code === "ENOENT") return new Uint8Array();
     throw error;
   }
 }
 
 /** Replaces the file atomically, so that a server never reads half of it. Its owner and permissions are kept. */
-function replace(file: string, text: string): void {
+function replace(file: string, text: Uint8Array): void {
   const old = statSync(file, { throwIfNoEntry: false });
   const target = old === undefined ? file : realpathSync(file);
   // Fails rather than leave a file that the server cannot read.

@@ -1,11 +1,10 @@
 // The commands that read and change the members of the ensemble.
 
 import { readFile } from "node:fs/promises";
-import { decodeText } from "../../../base/decode-text.ts";
 import type { ReconfigOptions } from "../../../client/call-options.ts";
 import { formatAddress } from "../../../client/connect-string.ts";
 import { FileSyntaxError } from "../../../config/config-error.ts";
-import { parseProperties } from "../../../config/properties.ts";
+import { readProperties } from "../../../config/properties.ts";
 import { CONFIG_PATH } from "../../../protocol/path.ts";
 import { zxidFromHex } from "../../../protocol/zxid.ts";
 import { CliError } from "../../frame/cli-error.ts";
@@ -107,7 +106,7 @@ async function readRequest(args: ParsedArgs, synopsis: string): Promise<Reconfig
 /** Reads the server, group and weight lines of a dynamic configuration file. Its `version` line is ignored. */
 async function membersOf(file: string): Promise<string> {
   try {
-    const properties = parseProperties(decodeText(await readFile(file)));
+    const properties = readProperties(await readFile(file));
     return properties
       .filter(({ key }) => /^(server|group|weight)\./.test(key))
       .map(({ key, value }) => `${key}=${value.trim()}`)

@@ -27,12 +27,10 @@ export const HOST_CHECKS: readonly Check<HostFacts>[] = [
   {
     id: "config-encoding",
     level: "advice",
-    when: "The file is UTF-16, or a byte order mark precedes its first key.",
-    meaning: "Menagerie reads the file. Apache ZooKeeper misses the first key, or with UTF-16 all keys.",
+    when: "A byte order mark precedes the first key of the file.",
+    meaning: "Menagerie reads the file. Apache ZooKeeper misses the first key.",
     fix: "Save the file as UTF-8 without a byte order mark.",
-    find: ({ file, bytes }) =>
-      (bytes.includes(0) || /^\ufeff\w/.test(bytes.toString())) &&
-      `${file} is UTF-16 or has a byte order mark.`,
+    find: ({ file, bytes }) => /^\ufeff\w/.test(bytes.toString()) && `${file} has a byte order mark.`,
   },
   {
     ...DATA_IN_TMP,

@@ -18,7 +18,7 @@ export async function readBinaryStore(bytes: Uint8Array, password: string): Prom
   const foreign = foreignFormat(bytes);
   throw new Error(
     foreign === undefined
-      ? "it is neither PEM nor PKCS#12 nor JKS"
+      ? "it is neither PEM nor PKCS#12 nor JKS. If it is PEM, save it as UTF-8"
       : `it is a ${foreign} store, which only Java reads; make a PKCS#12 store of it: keytool -importkeystore -srckeystore FILE -srcstoretype ${foreign} -destkeystore NEW.p12 -deststoretype PKCS12`,
   );
 }

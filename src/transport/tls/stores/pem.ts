@@ -3,9 +3,11 @@ import { decodeText } from "../../../base/decode-text.ts";
 import { blockStarts, withOnly } from "./pem-markers.ts";
 import { pkcs7Problem, type StoreEntries, WRONG_PASSWORD } from "./store-entries.ts";
 
-/** Decodes a PEM file with any text encoding and line endings. Returns undefined if the file is not PEM. */
+/** Decodes a PEM file with any line endings. Joined files have byte order marks inside. Undefined if it is not PEM. */
 export function pemText(bytes: Uint8Array): string | undefined {
-  const text = decodeText(bytes).replace(/\r\n?/g, "\n");
+  const text = decodeText(bytes)
+    .replace(/\r\n?/g, "\n")
+    .replace(/(?<=\n)\ufeff/g, "");
   return text.includes("-----BEGIN ") ? text : undefined;
 }
 

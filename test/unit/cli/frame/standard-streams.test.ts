@@ -2,7 +2,6 @@ import fs from "node:fs";
 import { PassThrough } from "node:stream";
 import tty from "node:tty";
 import { expect, test } from "vitest";
-import { decodeInLocale, encodingWarning } from "../../../../src/cli/frame/input-encoding.ts";
 import { promptNewPassword } from "../../../../src/cli/frame/password-prompt.ts";
 import { terminalPrompt } from "../../../../src/cli/frame/terminal-prompt.ts";
 import { processOutput, writeWhileRead } from "../../../../src/cli/print/output.ts";
@@ -67,28 +66,4 @@ test.each([
   [true, { FORCE_COLOR: "1", NO_COLOR: "1" }, false],
 ])("colours (terminal: %s, %j): %s", (isTerminal, variables, isColored) => {
   expect(painter(isTerminal, variables)).toMatchObject({ isTerminal, isColored });
-});
-
-test.each([
-  [{ LC_ALL: "ru_RU.KOI8-R", LC_CTYPE: "C.UTF-8" }, "c1", "а"],
-  [{ LC_ALL: "", LC_CTYPE: "de_DE.ISO-8859-15@euro", LANG: "C.UTF-8" }, "a4", "€"],
-  [{ LANG: "en_US.CP1252" }, "80", "€"],
-  [{ LANG: "ja_JP.eucJP" }, "a4a2", "あ"],
-  [{ LANG: "ja_JP.EUC-JP" }, "a4a2", "あ"],
-  [{ LANG: "C.UTF-8" }, "61c3", undefined],
-  [{ LANG: "en_US.US-ASCII" }, "e9", undefined],
-  [{ LANG: "x.unknown" }, "61", undefined],
-  [{ LC_ALL: "C", LANG: "en_US.CP1252" }, "e9", undefined],
-])("in %j, the input %s is %s", (variables, hex, text) => {
-  expect(decodeInLocale(Buffer.from(hex, "hex"), variables)).toBe(text);
-});
-
-test.each([
-  ["é", "C.utf8", false],
-  ["é", "C.UTF-8", false],
-  ["e", "zh_CN.GBK", false],
-  ["é", "zh_CN.GBK", true],
-  ["\ufffd", "C.UTF-8", true],
-])("%s in %s may be misread: %s", (text, LANG, warns) => {
-  expect(encodingWarning(text, { LANG }) !== undefined).toBe(warns);
 });

@@ -123,10 +123,10 @@ describe("ls", () => {
   });
 });
 
-test("an export file may be UTF-16 without a warning, and a damaged or missing one is named", async () => {
+test("an export file may be gzipped without a warning, and a damaged or missing one is named", async () => {
   const text = JSON.stringify({ format: "menagerie-znodes/1", root: "/é", znodes: [] });
   const warn = vi.fn();
-  expect(decodeExport(gzipSync(Buffer.from(`\ufeff${text}`, "utf16le")), "f", warn).root).toBe("/é");
+  expect(decodeExport(gzipSync(text), "f", warn).root).toBe("/é");
   expect(warn).not.toHaveBeenCalled();
   expect(() => decodeExport(gzipSync(text).subarray(0, 20), "f")).toThrow(/^f is a damaged gzip file/);
   await expect(readExport(import.meta.dirname)).rejects.toThrow(`cannot read ${import.meta.dirname}`);

@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import type { Config } from "../../../../src/config/config.ts";
 import { configFromEntries } from "../../../../src/config/load.ts";
 import { hashed } from "../../../../src/config/resolve/resolve-login.ts";
-import { SAVED } from "../../../support/repository/saved-text.ts";
+import { GBK_COMMENT, SAVED } from "../../../support/repository/saved-text.ts";
 
 const JAAS = `Server {
   org.apache.zookeeper.server.auth.DigestLoginModule required
@@ -53,7 +53,7 @@ describe("SASL users", () => {
   test("can come from a password file, which takes precedence and may be saved by any editor", () => {
     const entries = { ...AT, "sasl.passwordFile": "/passwords" };
     const text = `\ufeff# people\r\nann:zk-sasl-md5:${hashed("ann", "a")}\r\n\r\nbob:zk-sasl-md5:${hashed("bob", "new")}\r\nzoe:other:${hashed("zoe", "z")}`;
-    for (const file of [text, Buffer.from(text, "utf16le")]) {
+    for (const file of [text, Buffer.concat([Buffer.from(`${text}\n`), GBK_COMMENT])]) {
       const found = users(entries, { "/jaas.conf": JAAS, "/passwords": file });
       expect(Object.keys(found).sort()).toEqual(["ann", "bob", "super"]);
       expect(found.bob).toBe(hashed("bob", "new"));

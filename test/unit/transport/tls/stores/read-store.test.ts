@@ -29,7 +29,6 @@ describe("a key store", () => {
     ["pem-pkcs8-ec.pem", "ec middle Root"],
     ["pem-issuers-first.pem", "ec middle Root"],
     ["pem-windows.pem", "ec middle Root"],
-    ["pem-utf16.pem", "ec middle Root"],
     ["pem-traditional-ec.pem", "ec"],
     ["pem-traditional-rsa.pem", "rsa2048"],
     ["pem-traditional-aes256.pem", "rsa1024"],
@@ -133,6 +132,7 @@ describe("an unusable store is rejected by name", () => {
     ["key-only.pem", PASSWORD, /no certificate/],
     ["pem-trust.pem", PASSWORD, /no private key in it/],
     ["java-trust.jks", PASSWORD, /no private key in it/],
+    ["pem-utf16.pem", PASSWORD, /save it as UTF-8/],
     ["make.sh", PASSWORD, /it is neither PEM nor PKCS#12 nor JKS/],
   ])("%s with the password %j", async (name, password, message) => {
     const error = await readStores({ keyStore: store(name, password) }).catch((reason: unknown) => reason);
