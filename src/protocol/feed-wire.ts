@@ -11,7 +11,7 @@ import { ZXID_ZERO } from "./zxid.ts";
 export const FEED_XID = -FEED_OPCODE;
 
 /**
- * The older form of a history query is a feed whose `from` is this prefix and the query's JSON. The data of its events
+ * Clients of 0.10.0 may send a history query as a feed whose `from` is this prefix and the query's JSON. The data of its events
  * are the pages of the result. The prefix alone requests the next page.
  */
 export const QUERY_PREFIX = "?";

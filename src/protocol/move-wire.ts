@@ -78,14 +78,13 @@ export function isMoveProbe({ sessionId, passwd }: ConnectRequest): boolean {
   return sessionId.isZero() && passwd !== null && PROBE_MARK.equals(passwd);
 }
 
-/** The int of the notice `ready` if a handshake may follow on the probe's connection. Earlier versions close it. */
+/** The int of the notice `ready` in reply to a probe. Clients of 0.10.0 send their handshake only after it. */
 export const PROBE_STAYS_OPEN = 1;
 
 /** Decodes a whole frame if it accepts a probe. `journalStart` is the lowest position that the server can replay from. */
-export function probeReplyOf(reply: Uint8Array): { journalStart: Zxid; staysOpen: boolean } | undefined {
+export function probeReplyOf(reply: Uint8Array): { journalStart: Zxid } | undefined {
   if (intAt(reply, 4) !== MOVE_XID || intAt(reply, 16) !== MoveNotice.ready) return undefined;
-  const journalStart = zxidFromHalves(intAt(reply, 8), intAt(reply, 12));
-  return { journalStart, staysOpen: intAt(reply, 20) === PROBE_STAYS_OPEN };
+  return { journalStart: zxidFromHalves(intAt(reply, 8), intAt(reply, 12)) };
 }
 
 /** Whether a client's first frame, which may be malformed, uses the extension. */

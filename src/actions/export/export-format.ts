@@ -1,6 +1,5 @@
 // The export format. The dashboard's pages use this file too, so it must not depend on Node.js.
 
-import { jsonErrorPlace } from "../../base/values/json-error.ts";
 import { COUNTER_MAX } from "../../protocol/counter-marker.ts";
 import { childOf, validatePath } from "../../protocol/path.ts";
 import { splitAclEntry } from "../acl-entry.ts";
@@ -64,10 +63,9 @@ export function parseExport(text: string, name: string): SubtreeExport {
   try {
     value = JSON.parse(text);
   } catch (error) {
-    const reason = `line ${jsonErrorPlace(text).line}: ${(error as Error).message}`;
     const isBrokenJson = /^\s*(\{|\[\s*(\{|$))/.test(text);
-    const advice = isBrokenJson ? "Fix that line, or export again" : ACCEPTED_FORMATS;
-    throw new ImportError(`${name} is not JSON, ${reason}. ${advice}`);
+    const advice = isBrokenJson ? "Correct it, or export again" : ACCEPTED_FORMATS;
+    throw new ImportError(`${name} is not JSON: ${(error as Error).message}. ${advice}`);
   }
   const foreign = convertForeignExport(value);
   if (foreign !== undefined) value = { format: EXPORT_FORMAT, ...foreign };

@@ -2,7 +2,6 @@ import { Buffer, isUtf8 } from "node:buffer";
 import { describeValue } from "../arguments/wording.ts";
 import { MisuseError } from "../misuse-error.ts";
 import { InvalidDataError } from "./invalid-data-error.ts";
-import { jsonErrorPlace } from "./json-error.ts";
 import type { SchemaIssue, SchemaResult, StandardSchema } from "./standard-schema.ts";
 
 /** How many of a schema's issues a message quotes. */
@@ -22,11 +21,8 @@ export function decodeJson(path: string, data: Uint8Array | null): unknown {
     return JSON.parse(text);
   } catch {
     if (text === "") throw new InvalidDataError("the znode is empty", path);
-    const { position, line, column } = jsonErrorPlace(text);
-    // Plain text has no place that could be corrected.
-    const isPlainText = position === 0 && !/[{[]/.test(text);
-    const place = isPlainText ? "" : ` (at position ${position}, line ${line}, column ${column})`;
-    throw new InvalidDataError(`the data is not JSON${place}`, path);
+    // The message of `JSON.parse` quotes the data, which may be a secret.
+    throw new InvalidDataError("the data is not JSON", path);
   }
 }
 

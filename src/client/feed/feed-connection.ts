@@ -151,7 +151,7 @@ export class FeedConnection {
     const err = reader.readInt();
     if (xid === HISTORY_XID) return this.#takeHistory(err, reader);
     if (err === ErrorCode.UNIMPLEMENTED) {
-      const message = `${this.client.server} has no change feed, so it is Apache ZooKeeper or an older Menagerie. Use watch() there.`;
+      const message = `${this.client.server} has no change feed, so it is Apache ZooKeeper. Use watch() there.`;
       this.#settleAll(new FeedError("UNIMPLEMENTED", message));
       return true;
     }

@@ -48,7 +48,7 @@ export async function* sendHistoryQuery(
 }
 
 const NO_HISTORY =
-  "This server is Apache ZooKeeper or an older Menagerie, and does not support history queries. Read its files instead: menagerie history PATH --data-dir DIR";
+  "This server is Apache ZooKeeper, and does not support history queries. Read its files instead: menagerie history PATH --data-dir DIR";
 
 async function* linesOf(pages: AsyncIterable<Uint8Array>): AsyncGenerator<HistoryLine | ClosingLine> {
   const decoder = new TextDecoder();

@@ -78,8 +78,7 @@ export class ServerProbes<Link extends ClientLink> {
         frame = Buffer.concat([frame, bytes.subarray(0, MOVE_NOTICE_BYTES)]);
         if (frame.length < MOVE_NOTICE_BYTES) return;
         const reply = probeReplyOf(frame);
-        probe.isAccepted =
-          reply !== undefined && this.#listener.isUseful(server, reply.journalStart) && reply.staysOpen;
+        probe.isAccepted = reply !== undefined && this.#listener.isUseful(server, reply.journalStart);
         if (!probe.isAccepted) this.#end(link);
         // One server is ready, so the probes that are still connecting are no longer needed.
         else for (const [other, { isOpen }] of this.#probes) if (!isOpen) this.#end(other);

@@ -36,7 +36,7 @@ export const LEAVING_WATCH_BYTES_MAX = 1024 * 1024;
 export class SilenceDetector {
   /** When the server last sent anything. */
   receivedMs = 0;
-  /** The interval between the server's heartbeats, as it has announced it. Earlier releases send no heartbeats. */
+  /** The interval between the server's heartbeats, as it has announced it. */
   heartbeatMs = NEVER;
   /** The servers that have accepted a probe during this silence, by key. */
   readonly #ready = new Set<string>();

@@ -187,7 +187,7 @@ export class Campaign {
   }
 
   /**
-   * A candidate of the other kind from Curator or an earlier release ignores this leader, so only the leader can report
+   * A candidate of the other kind from Curator ignores this leader, so only the leader can report
    * that mixture. It lists the candidates whenever they change. Returns a function that ends this.
    */
   #observeCandidates(): () => void {

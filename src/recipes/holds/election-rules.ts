@@ -39,4 +39,4 @@ export function electionRules(kind: Layout | "latch", onMixture: (error: Error) 
 
 const MIXTURE =
   "the election has a mixture of candidates: a LeaderLatch, and a LeaderSelector, a Lock or `menagerie elect`. " +
-  "Use one kind, because Curator and Menagerie before 0.6.0 elect one leader of each";
+  "Use one kind, because Curator elects one leader of each";

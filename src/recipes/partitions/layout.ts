@@ -49,7 +49,7 @@ export interface WorkerStatus {
   readonly isLeaving?: boolean | undefined;
   /** The last probe that the worker has seen. */
   readonly answered: number;
-  /** How often all its handlers have failed since one last worked. Absent for 0, and in workers of 0.6.0. */
+  /** How often all its handlers have failed since one last worked. Absent for 0. */
   readonly failedRounds?: number | undefined;
   /** Some of its handlers' current problems, for the dashboard. */
   readonly notices: readonly Notice<string>[];

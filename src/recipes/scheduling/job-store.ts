@@ -61,13 +61,13 @@ export interface JobRecord {
   readonly run?: JobRun | undefined;
   /** The latest due times whose claims were undone since `run`, for the next run to report. */
   readonly abandoned?: readonly number[] | undefined;
-  // Version 0.6.0 ignores the following, and drops them when it claims.
+  // Records that 0.6.0 has stored lack the following.
   /** The machine of `run`, by a name that outlasts its process. */
   readonly machine?: string | undefined;
   readonly failing?: FailingMachines | undefined;
   /** Whether a machine that may succeed has been due since a failing one last waited. */
   readonly hasStandby?: boolean | undefined;
-  /** How the run before `run` ended, so that a failure stays visible during the next run. Absent up to version 0.7.0. */
+  /** How the run before `run` ended, so that a failure stays visible during the next run. Records up to 0.7.0 lack it. */
   readonly previous?: Pick<JobRun, "outcome" | "error"> | undefined;
 }
 

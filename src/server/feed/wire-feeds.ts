@@ -11,7 +11,7 @@ import type { FeedReader as ChangeReader } from "./feed-reader.ts";
 
 const EVENT = { kind: "znode", id: "", path: "/", zxid: ZXID_ZERO, time: 0, stat: null, more: true } as const;
 
-/** The pages of a change feed, or of an older client's history query. */
+/** The pages of a change feed, or of a history query that was sent as one. */
 type FeedReader = Pick<ChangeReader, "next" | "close">;
 
 /** Serves the feed on client connections, with the identities of each connection. */
@@ -72,7 +72,7 @@ export class WireFeeds {
   }
 }
 
-/** Adapts a history query for older clients, which send it as a feed (see {@link QUERY_PREFIX}). */
+/** Adapts a history query for clients of 0.10.0, which may send it as a feed (see {@link QUERY_PREFIX}). */
 function queryAsFeed(history: HistoryService, connection: Connection, from: string): FeedReader {
   const json = from.slice(QUERY_PREFIX.length);
   // Without a query, the client wants to continue a result that was begun on another connection.

@@ -1,7 +1,6 @@
 /*
  * A renewal keeps its key but has a new serial number, which an earlier revocation list cannot know. Our lists therefore
- * also have an entry for each revoked key. It has the form of a serial number, so that other programs accept the list,
- * and earlier releases keep the entry when they sign it again.
+ * also have an entry for each revoked key. It has the form of a serial number, so that other programs accept the list.
  */
 
 import { createHash, type X509Certificate } from "node:crypto";

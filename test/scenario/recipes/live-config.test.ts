@@ -30,7 +30,7 @@ afterEach(() => Promise.all([server.close(), rm(directory, { recursive: true })]
 
 it("a start after a typo uses the file, or the default, or fails", async () => {
   await zk.set("/c", TYPO);
-  const error = { message: expect.stringContaining("line 3, column 1") };
+  const error = { message: expect.stringContaining("the data is not JSON") };
   expect(await start()).toMatchObject({ value: "default", source: "default", error });
   await expect(start({ onInvalid: "reject" })).rejects.toMatchObject(error);
   const config = await start({ cacheFile, onInvalid: "reject" });

@@ -62,14 +62,11 @@ it.each([RENEWAL, { ...PROBE, passwd: Buffer.alloc(16) }])(
 
 it("only the notice ready accepts a probe", () => {
   const journalStart = makeZxid(3, 2 ** 31);
-  for (const notice of Object.values(MoveNotice))
-    for (const staysOpen of [false, true]) {
-      const writer = new JuteWriter();
-      writeMoveNotice(writer, notice, journalStart, Number(staysOpen));
-      expect(probeReplyOf(writer.bytes())).toEqual(
-        notice === MoveNotice.ready ? { journalStart, staysOpen } : undefined,
-      );
-    }
+  for (const notice of Object.values(MoveNotice)) {
+    const writer = new JuteWriter();
+    writeMoveNotice(writer, notice, journalStart, 1);
+    expect(probeReplyOf(writer.bytes())).toEqual(notice === MoveNotice.ready ? { journalStart } : undefined);
+  }
 });
 
 it("login notices are framed in bytes, also behind other output", () => {

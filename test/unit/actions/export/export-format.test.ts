@@ -40,12 +40,8 @@ test("several topmost znodes of a foreign export go below /, without /zookeeper"
   });
 });
 
-test.each([
-  ['{\n"a": 1,\n"b" 2,\n"c": 3\n}', 3],
-  ['{"a" 1,\n"b": 2\n}', 1],
-  ['{\r\n"a": [\r\n1', 3],
-])("the broken line of %j is %i", (text, line) => {
-  expect(() => parseExport(text, "f")).toThrow(`f is not JSON, line ${line}: `);
+test.each(['{"a" 1}', '{"a": [1'])("%j is reported as broken JSON", (text) => {
+  expect(() => parseExport(text, "f")).toThrow(/^f is not JSON: .+ Correct it, or export again$/);
 });
 
 describe("an export file", () => {

@@ -15,8 +15,7 @@ test.each([
   ["", /is empty$/],
   ["\ufeff", /is empty$/],
   ["text", /not JSON$/],
-  ["x[", /position 0, line 1, column 1/],
-  ["1\n x", /position 3, line 2, column 2/],
+  ['{"password": s3cr3t}', /^the data is not JSON$/],
 ])("%j is explained by %s", (text, message) => {
   expect(() => decodeJson("/a", Buffer.from(text))).toThrow(message);
 });

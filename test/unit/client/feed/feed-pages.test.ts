@@ -145,17 +145,15 @@ test.each([
   expect([connection.forget.mock.calls, getEventListeners(signal, "abort")]).toEqual([[[1]], []]);
 });
 
-test("a result that has begun does not start again when another query falls back to a feed", async () => {
-  const [page, history] = [Uint8Array.of(1), new HistoryPages(() => 1)];
-  const replies = [page, "unimplemented", null];
-  const connection = {
-    requestHistory: async () => replies.shift(),
-    sendRequest: vi.fn().mockResolvedValueOnce({ from: "?", events: [{ data: page }, { data: null }] }),
-  };
-  const read = (id: number) => history.read(idleFeedConnection(connection), id, "{}", NEVER_ABORTED);
-  const first = read(1);
-  await first.next();
-  expect([await collect(read(2)), await collect(first)]).toEqual([[page], []]);
+test("a history query moves on from Apache's servers, and fails once it has tried as many as there are", async () => {
+  const page = Uint8Array.of(1);
+  const replies = ["unimplemented", page, null, "unimplemented", "unimplemented"];
+  const connection = { requestHistory: async () => replies.shift(), moveOn: vi.fn(), client: {} };
+  const history = new HistoryPages(() => 2);
+  const read = (id: number) => collect(history.read(idleFeedConnection(connection), id, "{}", NEVER_ABORTED));
+  expect(await read(1)).toEqual([page]);
+  await expect(read(2)).rejects.toMatchObject({ code: "UNIMPLEMENTED" });
+  expect([replies, connection.moveOn.mock.calls.length]).toEqual([[], 2]);
 });
 
 test("a finished query stops listening to its client", async () => {

@@ -372,7 +372,8 @@ test("a probe ends at its deadline, or if it is not taken, and a taken one repor
   const probes = new ServerProbes(ports.dial.bind(ports), { isUseful: () => true, settled() {} });
   probes.send({ servers: [A, B, C, { host: "d", port: 1 }], endsMs: 1000 }, 0);
   for (const { handler } of ports.dialed) handler.opened();
-  for (const at of [0, 1, 2]) ports.dialed[at]!.handler.received(notice("ready", at && PROBE_STAYS_OPEN));
+  for (const at of [0, 1, 2])
+    ports.dialed[at]!.handler.received(notice(at === 0 ? "leave" : "ready", PROBE_STAYS_OPEN));
   const handler = { opened() {}, received() {}, closed: vi.fn() };
   expect([A, B].filter((server) => probes.take(server, handler))).toEqual([B]);
   for (const nowMs of [999, 1000]) {

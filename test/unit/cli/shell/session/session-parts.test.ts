@@ -231,11 +231,7 @@ describe("export file validation", () => {
   });
 
   it.each([
-    ["{", /^f is not JSON, line 1: .+ Fix that line, or export again$/],
-    ['{\n"root": "/a",\r\n"format": “x”,\n"znodes": []}', /^f is not JSON, line 3: /],
-    ['{\n"root": "/a"\r"format": "x"}', /^f is not JSON, line 3: /],
-    ['{"root": "/a"}\n{}\n', /^f is not JSON, line 2: /],
-    ['{"root": "/a",\n"format": "', /^f is not JSON, line 2: /],
+    ["{", /^f is not JSON: .+ Correct it, or export again$/],
     ["[]", /^f is not an export/],
     [JSON.stringify({ ...good, format: "x" }), /^f is not an export/],
     [JSON.stringify({ ...good, znodes: [{ path: 1, data: "" }] }), /^f, znode 1: path/],
