@@ -31,7 +31,15 @@ export interface ClientTls {
 
 /** Opens the stores of `options`. @throws Error that says which option cannot be used */
 export async function openClientTls(options: TlsConnectionOptions): Promise<ClientTls> {
-  const { crl, cipherSuites = [], minVersion = "TLSv1.2", maxVersion = "TLSv1.3", ...stores } = options;
+  // `withNamedFiles` has read `pfx`. OpenSSL must not get it, because it would trust the CAs in it.
+  const {
+    pfx: _,
+    crl,
+    cipherSuites = [],
+    minVersion = "TLSv1.2",
+    maxVersion = "TLSv1.3",
+    ...stores
+  } = options;
   if (minVersion > maxVersion)
     throw new Error(`minVersion ${minVersion} is newer than maxVersion ${maxVersion}`);
   const contents = await withJavaStores(stores);
@@ -66,7 +74,7 @@ export async function openClientTls(options: TlsConnectionOptions): Promise<Clie
     stores: contents,
     context,
     trust,
-    anchors: HAS_OPENSSL || options.server === "unverified" ? [] : await runtimeAnchors(contents),
+    anchors: HAS_OPENSSL || options.server === "unverified" ? [] : runtimeAnchors(contents),
     revocationLists,
     ciphers: negotiation.ciphers,
     cert: String(contents.cert ?? ""),

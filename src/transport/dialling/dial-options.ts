@@ -43,10 +43,10 @@ export function fileConflict(
 export interface TlsConnectionOptions
   extends JavaStores,
     TlsFiles,
-    Pick<
-      ConnectionOptions,
-      "ca" | "cert" | "key" | "pfx" | "passphrase" | "servername" | "minVersion" | "maxVersion"
-    > {
+    Pick<ConnectionOptions, "ca" | "passphrase" | "servername" | "minVersion" | "maxVersion"> {
+  readonly cert?: string | Buffer | undefined;
+  readonly key?: string | Buffer | undefined;
+  readonly pfx?: Buffer | undefined;
   readonly crl?: string | Uint8Array | undefined;
   readonly load?: (() => Promise<TlsConnectionOptions>) | undefined;
   /** Is told if new contents cannot be used. Default: emits a process warning. */

@@ -4,7 +4,13 @@ import { wallMs } from "../../base/real-time.ts";
 import { RECORD_BYTES, readDecrypted } from "../sockets/decrypted-reader.ts";
 import { closeWith } from "../tls/handshake.ts";
 import { peerVerdict } from "../tls/peer-verdict.ts";
-import { CLOSED, handshakeRejection, type Rejection, suggestsPlainPort } from "../tls/rejection.ts";
+import {
+  CLOSED,
+  handshakeRejection,
+  isUnknownCa,
+  type Rejection,
+  suggestsPlainPort,
+} from "../tls/rejection.ts";
 import { readRejectionNote, rejectionNote } from "../tls/rejection-note.ts";
 import { cipherRejection } from "../tls/runtime-checks.ts";
 import { expiryWarnings } from "../tls/stores/read-store.ts";
@@ -51,7 +57,9 @@ export function connectTls({ host, port, lookup }: DialOptions, tls: ClientTls, 
     if (rejection === undefined) return serve(socket, link, fail);
     closeWith(socket, rejectionNote(rejection.code));
     const code = rejection.code === "WRONG_HOST" ? "ERR_TLS_CERT_ALTNAME_INVALID" : rejection.code;
-    fail(rejection, Object.assign(new Error(rejection.reason), { code }));
+    const lacksCa = tls.options.pfx !== undefined && isUnknownCa(rejection.code);
+    const advice = lacksCa ? ". The CAs in pfx are not trusted: pass the servers' CA as ca" : "";
+    fail({ reason: rejection.reason + advice }, Object.assign(new Error(rejection.reason), { code }));
   });
   return socket;
 }

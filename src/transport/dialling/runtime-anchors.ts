@@ -2,21 +2,10 @@ import { X509Certificate } from "node:crypto";
 import tls, { type SecureContextOptions } from "node:tls";
 import { hasSigned } from "../tls/chain-validation.ts";
 import { CERTIFICATE_LABEL, pemBlocks } from "../tls/stores/pem.ts";
-import { readStores } from "../tls/stores/read-store.ts";
 
 /** The certificates that Bun or Deno is known to trust with these options. Neither says which one a handshake has used. */
-export async function runtimeAnchors({
-  ca,
-  pfx,
-  passphrase,
-}: SecureContextOptions): Promise<X509Certificate[]> {
-  const anchors = [ca || defaultCas()].flat().flatMap(certificatesIn);
-  if (!(pfx instanceof Uint8Array)) return anchors;
-  // The CAs of the client's own certificate are trusted too. The runtime may open a file that we cannot.
-  const own = await readStores({ keyStore: { name: "pfx", bytes: pfx, password: passphrase } }).catch(
-    () => undefined,
-  );
-  return [...anchors, ...certificatesIn(own?.cert ?? "").slice(1)];
+export function runtimeAnchors({ ca }: SecureContextOptions): X509Certificate[] {
+  return [ca || defaultCas()].flat().flatMap(certificatesIn);
 }
 
 /** What Deno asks for to list its CAs. Even then it omits those of `DENO_CERT` and `--cert`. */

@@ -141,8 +141,6 @@ async function contentsOf({ load, warn: _, ...given }: TlsConnectionOptions): Pr
   return contents;
 }
 
-const PEM_ONLY: readonly string[] = ["ca", "cert", "key"];
-
 /** A source that has lost a field would make the client trust the system's CAs, or revoked certificates. */
 function checkRestrictions(contents: TlsConnectionOptions, good: TlsConnectionOptions): void {
   if ((good.ca || good.trustStore) && !(contents.ca || contents.trustStore)) throw new Error("ca is missing");
@@ -150,8 +148,8 @@ function checkRestrictions(contents: TlsConnectionOptions, good: TlsConnectionOp
 }
 
 /**
- * OpenSSL ignores empty text and some incomplete blocks, so it would accept a file that is still being written. Contents
- * that the program has given itself are left to OpenSSL. Like a server, a client starts with the intact part of a file.
+ * The reader skips a block without its END line, so it would accept a file that is still being written. Like a server, a
+ * client starts with the intact part of a file, and of contents that the program has given itself.
  */
 function checkComplete(contents: TlsConnectionOptions, given: TlsConnectionOptions, isFirst: boolean): void {
   for (const name of TLS_FILES.filter((each) => !isDeepStrictEqual(contents[each], given[each]))) {
@@ -160,10 +158,7 @@ function checkComplete(contents: TlsConnectionOptions, given: TlsConnectionOptio
     for (const part of [contents[name] ?? []].flat()) {
       if (typeof part !== "string" && !(part instanceof Uint8Array)) continue;
       const text = pemText(Buffer.from(part));
-      const isCut =
-        text === undefined
-          ? part.length === 0 || (file === undefined && PEM_ONLY.includes(name))
-          : hasUnfinishedBlock(text);
+      const isCut = text === undefined ? part.length === 0 : hasUnfinishedBlock(text);
       if (isCut) throw new Error(`${file ?? name} is incomplete`);
     }
   }

@@ -108,7 +108,7 @@ function detailOf(code: string, certificate: X509Certificate, nowMs: number): st
       ? `the dates of its CA (${oneLine(issuer)}) are the cause, and ${clock}`
       : `it is valid from ${validFrom} to ${validTo}, and ${clock}`;
   }
-  return CERTIFICATE_PROBLEMS.get(code) === UNKNOWN_CA
+  return isUnknownCa(code)
     ? `the trust store does not have its issuer (${oneLine(issuer)})`
     : `serial number ${oneLine(serialNumber)}, issued by ${oneLine(issuer)}`;
 }
@@ -121,4 +121,9 @@ export function oneLine(text: string): string {
     .trim()
     .slice(0, QUOTED_CHARACTERS_MAX)
     .replace(/[\p{Cc}\u2028\u2029]+/gu, ", ");
+}
+
+/** Whether a rejection's code means that no trusted CA has issued the certificate. */
+export function isUnknownCa(code: string): boolean {
+  return CERTIFICATE_PROBLEMS.get(code) === UNKNOWN_CA;
 }

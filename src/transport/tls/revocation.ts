@@ -1,5 +1,6 @@
 import { createSecureContext } from "node:tls";
 import { pemBlocks, pemText } from "./stores/pem.ts";
+import { ambiguousBlock } from "./stores/pem-markers.ts";
 import type { Store } from "./stores/read-store.ts";
 import type { TlsSettings } from "./tls-settings.ts";
 
@@ -33,9 +34,12 @@ export function readRevocationLists(file: Store): string[] {
   return checked(file, listsIn(file) ?? [revocationListPem(file.bytes)]);
 }
 
-function listsIn({ bytes }: Store): string[] | undefined {
+function listsIn({ name, bytes }: Store): string[] | undefined {
   const text = pemText(bytes);
-  return text === undefined ? undefined : pemBlocks(text, "X509 CRL");
+  if (text === undefined) return undefined;
+  const ambiguity = ambiguousBlock(text);
+  if (ambiguity !== undefined) throw new Error(`${name} cannot be used: ${ambiguity}`);
+  return pemBlocks(text, "X509 CRL");
 }
 
 /** Converts a revocation list from DER to PEM. */

@@ -84,8 +84,6 @@ test.each<[string, Files]>([
   ["CAs of an unknown algorithm", { ca: UNKNOWN + root.pem }],
   ["a bundle that is cut off", { ca: root.pem + otherRoot.pem.slice(0, 200) }],
   ["a CA that is commented out", { ca: `${otherRoot.pem.trim().replace(/^/gm, "# ")}\n${root.pem}` }],
-  ["a CA that is quoted in a note", { ca: `${otherRoot.pem.trim().replace(/^/gm, "> ")}\n${root.pem}` }],
-  ["a damaged CA after the first, which OpenSSL accepts", { ca: root.pem + DAMAGED }],
 ])("%s works on the client port, the AdminServer, in the client and in the chart", async (_, files) => {
   const { write, run, secure, server } = await started();
   const caFile = write("ca", files.ca ?? root.pem);
@@ -112,6 +110,8 @@ test.each<[keyof Files, string, string | Buffer]>([
   ["ca", "neither PEM", "\ufeff"],
   ["ca", "no certificate", keyOf(app)],
   ["ca", "number 1 is damaged", DAMAGED],
+  ["ca", "number 2 is damaged", root.pem + DAMAGED],
+  ["ca", "text before BEGIN", `DISABLED ${otherRoot.pem}${root.pem}`],
   ["ca", "PKCS#7", "-----BEGIN PKCS7-----\nMAA=\n-----END PKCS7-----\n"],
   ["cert", "no private key", app.pem],
   ["cert", "none of the certificates", keyOf(root) + app.pem],
@@ -126,27 +126,24 @@ test.each<[keyof Files, string, string | Buffer]>([
   expect(await firstFailure(secure, { [`${flag}File`]: file })).toEqual(message);
 });
 
-test("every path and every distrust of a file is kept", async () => {
+test("every path of a file is kept", async () => {
   const { write } = await started();
   const crossSigned = buildCa("issuer", { issuer: otherRoot, keyOf: issuer }).pem;
-  // OpenSSL's trust settings follow the certificate, and reject it for servers.
-  const rejects = der.sequence(der.tagged(0, der.oidValue("1.3.6.1.5.5.7.3.1")));
-  const body = Buffer.concat([root.certificate.raw, rejects]).toString("base64").replace(/.{64}/g, "$&\n");
-  const distrusted = `-----BEGIN TRUSTED CERTIFICATE-----\n${body.trim()}\n-----END TRUSTED CERTIFICATE-----\n`;
-  const files = { certFile: write("cert", app.store + crossSigned), caFile: write("ca", distrusted) };
-  expect((await clientTlsOf(files)).options).toMatchObject({
-    cert: app.pem + issuer.pem + crossSigned,
-    ca: distrusted,
-  });
+  const { cert } = await clientTlsOf({ certFile: write("cert", app.store + crossSigned) });
+  expect(cert).toBe(app.pem + issuer.pem + crossSigned);
 });
 
-test.each([
-  ["is commented out", `${otherRoot.pem}#${root.pem}`],
-  ["follows a damaged one", otherRoot.pem + DAMAGED + root.pem],
-])("as in OpenSSL, a CA that %s is not trusted", async (_, bundle) => {
+test("a CA that is commented out is not trusted", async () => {
   const { write, secure } = await started();
-  const tls = { caFile: write("ca", bundle), certFile: write("cert", app.store) };
-  expect(await firstFailure(secure, tls)).toMatch(/certificate/);
+  const tls = { caFile: write("ca", `${otherRoot.pem}#${root.pem}`), certFile: write("cert", app.store) };
+  expect(await firstFailure(secure, tls)).toContain("unknown CA");
+});
+
+test("the CAs in pfx are not trusted, and the error says what to do", async () => {
+  const { secure } = await started();
+  const pfx = writePkcs12([entryOf(app, issuer, root)], "", 1);
+  for (const tls of [{ pfx }, { pfx, ca: otherRoot.pem }])
+    expect(await firstFailure(secure, tls)).toMatch(/unknown CA.*pass the servers' CA as ca/);
 });
 
 test("a PKCS#12 file that cannot be opened is named", async () => {
@@ -215,9 +212,8 @@ test.each([
   const passphrase = "s3crét";
   const pfx = writePkcs12([entryOf(first, root), entryOf(dialling)], passphrase, 1);
   const both = first.store + dialling.store;
-  // Without `ca`, the server is trusted only because of the root in the store.
-  for (const tls of [{ pfx }, { pfxFile: write("pfx", pfx) }, { ca: root.pem, cert: both, key: both }]) {
-    await using zk = await connect(secure, { tls: { ...tls, passphrase } });
+  for (const tls of [{ pfx }, { pfxFile: write("pfx", pfx) }, { cert: both, key: both }]) {
+    await using zk = await connect(secure, { tls: { ...tls, ca: root.pem, passphrase } });
     expect(await zk.whoAmI()).toContainEqual({ scheme: "x509", user });
   }
 });

@@ -46,17 +46,22 @@ export function hasUnfinishedBlock(text: string): boolean {
 }
 
 /**
- * The blocks of a client's `ca`. OpenSSL skips a block with anything before BEGIN, so operators disable a CA that way.
- * Indentation or a quotation mark is therefore tolerated only if no block is written as OpenSSL needs it.
+ * Says which block Java would use and OpenSSL would skip, if there is one. An operator may have meant to disable it, so
+ * neither reading is safe. OpenSSL can use nothing of a text in which every certificate is indented, so that is allowed.
  */
-export function enabledStarts(text: string): BlockStart[] {
+export function ambiguousBlock(text: string): string | undefined {
   const starts = blockStarts(text);
-  const startsLine = (at: number | undefined): boolean => at === 0 || text[(at ?? 0) - 1] === "\n";
-  const isRegular = starts.some(
-    ({ at, endAt }) =>
-      startsLine(at) &&
-      startsLine(endAt) &&
-      /^-----BEGIN [A-Z\d ]*CERTIFICATE-/.test(text.slice(at, at + 40)),
+  const startsLine = (at: number | undefined): boolean =>
+    at === 0 || /[\n\ufeff]/.test(text[(at ?? 0) - 1] ?? "");
+  const certificates = starts.filter(({ at }) =>
+    /^-----BEGIN [A-Z\d ]*CERTIFICATE-/.test(text.slice(at, at + 40)),
   );
-  return starts.filter(({ lead }) => (isRegular ? lead === "" : /^[\s"']*$/.test(lead)));
+  const hasRegular = certificates.some(({ at, endAt }) => startsLine(at) && startsLine(endAt));
+  const start =
+    starts.find(({ lead }) => lead.trim() !== "") ??
+    certificates.find(({ lead }) => hasRegular && lead.replaceAll("\ufeff", "") !== "");
+  if (start === undefined) return undefined;
+  const line = text.slice(0, start.at).split("\n").length;
+  const what = start.lead.trim() === "" ? "is indented, unlike another certificate" : "has text before BEGIN";
+  return `its line ${line} ${what}. To use that block, begin the line with -----BEGIN. To disable it, put # before its lines`;
 }

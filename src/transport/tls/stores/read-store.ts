@@ -2,7 +2,9 @@ import { createPrivateKey, type KeyObject, X509Certificate } from "node:crypto";
 import { type CertificateUse, hasSigned, usageCode } from "../chain-validation.ts";
 import { typeProblem } from "../key-fit.ts";
 import { pemBlocks, pemText, readPem } from "./pem.ts";
+import { ambiguousBlock } from "./pem-markers.ts";
 import type { StoreEntries } from "./store-entries.ts";
+import { checkTrustSettings } from "./trust-settings.ts";
 
 /** A key store or a trust store: PEM, PKCS#12 or JKS. The format is detected from the contents, not the file name. */
 export interface Store {
@@ -166,7 +168,13 @@ async function reading<T>({ name }: Store, read: () => Promise<T>): Promise<T> {
 async function entriesOf({ bytes, password = "" }: Store): Promise<StoreEntries> {
   if (bytes.length === 0) throw new Error("it is empty");
   const text = pemText(bytes);
-  if (text !== undefined) return readPem(text, password);
+  if (text !== undefined) {
+    const ambiguity = ambiguousBlock(text);
+    if (ambiguity !== undefined) throw new Error(ambiguity);
+    const entries = readPem(text, password);
+    checkTrustSettings(text);
+    return entries;
+  }
   const { readBinaryStore } = await import("./binary-store.ts");
   return readBinaryStore(bytes, password);
 }

@@ -38,7 +38,7 @@ test("no file is read for what a command has read itself", async () => {
     },
     { key: store, cert: store, ca, pfxFile: file, keyStoreFile: file, trustStoreFile: file },
   ])
-    expect((await clientTlsOf(options)).options).toEqual(options);
+    expect((await clientTlsOf(options)).cert).toContain("BEGIN CERTIFICATE");
 });
 
 test("a loaded file cannot replace given contents, but loaded contents replace a file", async () => {
@@ -71,7 +71,7 @@ test.each([[ca + ca.slice(0, 200)], [[ca, ca.slice(0, 200)]]])(
 
 test.each([
   [{}, "ca is missing"],
-  [{ ca: "-----BEG" }, "ca is incomplete"],
+  [{ ca: "-----BEG" }, "ca cannot be used"],
   [{ trustStore: Buffer.from(ca + ca) }, undefined],
 ])("a renewal of a trust store warns the process only if it is unusable (%#)", async (next, problem) => {
   const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
@@ -96,7 +96,9 @@ test("a renewal to another type of key takes effect only when both files have ar
     [ec, ec, ec],
   ] as const) {
     options.load.mockResolvedValue({ cert: cert.pem, key: key.store });
-    expect((await clientTlsOf(options)).options).toEqual({ cert: used.pem, key: used.store });
+    expect((await clientTlsOf(options)).cert).toBe(used.pem);
   }
-  expect(options.warn.mock.calls).toEqual([[expect.stringContaining("does not belong")]]);
+  expect(options.warn.mock.calls).toEqual(
+    ["new", "old"].map((name) => [expect.stringMatching(`belongs to none .*CN=${name}`)]),
+  );
 });

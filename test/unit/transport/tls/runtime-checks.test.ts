@@ -4,7 +4,6 @@ import { runtimeAnchors } from "../../../../src/transport/dialling/runtime-ancho
 import { chainRejection } from "../../../../src/transport/tls/chain-validation.ts";
 import * as onNode from "../../../../src/transport/tls/runtime-checks.ts";
 import * as der from "../../../../src/transport/tls/stores/asn1-write.ts";
-import { writePkcs12 } from "../../../../src/transport/tls/stores/pkcs12-write.ts";
 import { hasStrictFields, hasStrictStructure } from "../../../../src/transport/tls/strict-encoding.ts";
 import {
   type Built,
@@ -159,18 +158,9 @@ test.each([
   expect(onDeno.cipherRejection(socket, ciphers) === undefined).toBe(expected);
 });
 
-test("the anchors are the intact CAs and the issuers in the client's own store", async () => {
-  const own = build("own", { issuer: root });
-  const key = own.key.export({ type: "pkcs8", format: "der" });
-  const pfx = writePkcs12(
-    [{ alias: "own", key, chain: [own.certificate.raw, root.certificate.raw] }],
-    "secret",
-    1,
-  );
+test("the anchors are the intact CAs", () => {
   const ca = [root.pem.replace("MII", "AAA") + buildCa("a").pem, Buffer.from(buildCa("b").pem)];
-  const subjects = async (passphrase: string) =>
-    (await runtimeAnchors({ ca, pfx, passphrase })).map(({ subject }) => subject).join();
-  expect([await subjects("secret"), await subjects("wrong")]).toEqual(["CN=a,CN=b,CN=root", "CN=a,CN=b"]);
+  expect(runtimeAnchors({ ca }).map(({ subject }) => subject)).toEqual(["CN=a", "CN=b"]);
 });
 
 describe("strict encoding", () => {
