@@ -70,7 +70,7 @@ export class InstancePool<T> {
    * Returns the candidates that a pick avoids. Errors that any instance would return must not send all traffic to the
    * few that have had none yet, so after the first second only the half with the latest errors is avoided.
    */
-  avoidedAmong(candidates: ReadonlySet<string>, nowMs: number): Set<string> {
+  #avoidedAmong(candidates: ReadonlySet<string>, nowMs: number): Set<string> {
     this.#forgetOldReports(nowMs);
     const reports = [...this.#reports].filter(([key]) => candidates.has(key));
     const surplus = reports.length - Math.floor(candidates.size / 2);
@@ -93,7 +93,7 @@ export class InstancePool<T> {
       // Once the reported instances are at most half, further candidates would not change the choice.
       if (candidates.add(key).size >= 2 * this.#reports.size) break;
     }
-    const avoided = this.avoidedAmong(candidates, nowMs);
+    const avoided = this.#avoidedAmong(candidates, nowMs);
     const keys = [...candidates];
     const chosen = keys.find((key) => !avoided.has(key)) ?? this.#nextOfFailed(keys);
     return chosen === undefined ? undefined : this.#take(chosen);

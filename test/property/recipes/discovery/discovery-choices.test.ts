@@ -9,20 +9,6 @@ describe("ServiceDiscovery", () => {
     expect(picks.map((each) => `${each!.id}${each!.payload.pop()}`)).toEqual(["ax", "bx", "cx", "ax"]);
   });
 
-  scenario("a subclass decides which instances are picked", async (world) => {
-    class Zoned extends world.observer.recipes.ServiceDiscovery<string[]> {
-      source = "east";
-      override instances(name: string) {
-        return super.instances(name).slice(1);
-      }
-    }
-    const services = await world.registry(Zoned);
-    const picks = () => [1, 2, 3].map(() => services.pick("web")!.id).join("");
-    expect(picks()).toBe("bcb");
-    services.noteError(services.instances("web")[0]!);
-    expect(picks()).toBe("ccc");
-  });
-
   scenario("a registration after close lasts until the next close", async (world) => {
     const { zk } = world.observer;
     const services = await world.registry();

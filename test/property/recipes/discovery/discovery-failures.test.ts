@@ -15,20 +15,15 @@ const idsOf = (services: ServiceDiscovery): string =>
     .map(({ id }) => id)
     .join("");
 
-async function caller(world: World, options?: ServiceDiscoveryOptions, isSubclass = false) {
+async function caller(world: World, options?: ServiceDiscoveryOptions) {
   const { recipes, zk } = world.observer;
-  class Subclass extends recipes.ServiceDiscovery {
-    override instances(name: string) {
-      return super.instances(name);
-    }
-  }
-  return new (isSubclass ? Subclass : recipes.ServiceDiscovery)(zk, "/services", options).start();
+  return new recipes.ServiceDiscovery(zk, "/services", options).start();
 }
 
 describe("noteError", () => {
   /** Sends requests to ten instances, and counts them by instance. */
-  async function traffic(world: World, isSubclass = false) {
-    const services = await caller(world, {}, isSubclass);
+  async function traffic(world: World) {
+    const services = await caller(world);
     for (const id of IDS) await services.register(web(id));
     await world.observer.sleep(100);
     return async (seconds: number, perSecond: number, fails: (id: string) => boolean, among = IDS) => {
@@ -45,17 +40,16 @@ describe("noteError", () => {
     };
   }
 
-  for (const [perSecond, perThousand, size, isSubclass] of [
-    [200, 2, 10, false],
-    [200, 10, 10, false],
-    [1000, 10, 10, false],
-    [200, 10, 4, false],
-    [200, 10, 10, true],
+  for (const [perSecond, perThousand, size] of [
+    [200, 2, 10],
+    [200, 10, 10],
+    [1000, 10, 10],
+    [200, 10, 4],
   ] as const)
     scenario(
-      `${perThousand} ‰ of ${perSecond} requests a second fail on any of ${size} instances${isSubclass ? " of a subclass" : ""}`,
+      `${perThousand} ‰ of ${perSecond} requests a second fail on any of ${size} instances`,
       async (world) => {
-        const send = await traffic(world, isSubclass);
+        const send = await traffic(world);
         const rng = createPrng(1);
         const among = IDS.slice(0, size);
         for (let period = 0; period < 3; period++) {

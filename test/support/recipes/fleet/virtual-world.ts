@@ -97,8 +97,9 @@ export class World {
     });
   }
 
-  async registry(Registry = this.observer.recipes.ServiceDiscovery<string[]>) {
-    const services = await new Registry(this.observer.zk, "/services").start();
+  async registry() {
+    const { recipes, zk } = this.observer;
+    const services = await new recipes.ServiceDiscovery<string[]>(zk, "/services").start();
     for (const id of "cab") await services.register({ name: "web", id, address: id, payload: ["x"] });
     await this.observer.sleep(100);
     return services;

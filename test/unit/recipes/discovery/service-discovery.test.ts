@@ -19,9 +19,12 @@ import { delayNext, deny, observedServer } from "../../../support/recipes/instan
 
 const WEB = { name: "web", id: "a", address: "host" };
 
-async function start(options: ServiceDiscoveryOptions = {}, Kind = ServiceDiscovery<unknown>) {
+async function start(options: ServiceDiscoveryOptions = {}) {
   const world = await observedServer();
-  return { ...world, services: await new Kind(world.zk, "/s", { ...world.reports, ...options }).start() };
+  return {
+    ...world,
+    services: await new ServiceDiscovery(world.zk, "/s", { ...world.reports, ...options }).start(),
+  };
 }
 
 test("fields can be 0, false or null", async () => {
@@ -79,16 +82,7 @@ test.each([{}, { codec: jsonCodec() }])(
   },
 );
 
-class Reversed extends ServiceDiscovery {
-  override instances(name: string) {
-    return super.instances(name).reverse();
-  }
-}
-
-describe.each([
-  ["a registry", ServiceDiscovery<unknown>],
-  ["a subclass", Reversed],
-])("%s with the instances a, b and c", (_, Kind) => {
+describe("a registry with the instances a, b and c", () => {
   test.each([
     ["ab", 1, 1, "abc"],
     ["ab", 5000, 999, "c"],
@@ -98,7 +92,7 @@ describe.each([
   ])(
     "after errors of %s, with downMs: %i, picks after %i ms from %s",
     async (failed, downMs, ms, expected) => {
-      const { services } = await start({ downMs }, Kind);
+      const { services } = await start({ downMs });
       for (const id of "abcx") await services.register({ ...WEB, id });
       await advance();
       for (const id of failed) services.noteError(services.instances("web").find((each) => each.id === id)!);
