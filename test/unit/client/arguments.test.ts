@@ -201,7 +201,9 @@ describe("an invalid argument is rejected by name, and nothing is sent", () => {
         if (arg.takes.includes(sample as Sample)) continue;
         const output = await rejection(name, right.with(at, value));
         expect(output, sample).toMatch(
-          new RegExp(`^${name}(: ${arg.name}\\b|: ${Object.keys(arg.fields ?? {}).at(-1)} | has no option "nonsense")`),
+          new RegExp(
+            `^${name}(: ${arg.name}\\b|: ${Object.keys(arg.fields ?? {}).at(-1)} | has no option "nonsense")`,
+          ),
         );
       }
       for (const [field, takes] of Object.entries(arg.fields ?? {})) {

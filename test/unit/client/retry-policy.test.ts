@@ -58,7 +58,7 @@ it.each<[unknown, number]>([
   [0, 1],
   [true, 5],
   [6, 7],
-  [{ retries: 1 }, 2],
+  [{ attemptsMax: 2 }, 2],
 ])("a call's policy %j makes %d attempts", async (retry, expected) => {
   expect((await attemptsOf("read", THROTTLED, { retry: retry as never })).times).toHaveLength(expected);
 });

@@ -1,4 +1,4 @@
-import { expect, it, onTestFinished, vi } from "vitest";
+import { expect, it } from "vitest";
 import { createPrng } from "../../../../src/base/prng.ts";
 import { parseConnectString } from "../../../../src/client/connect-string.ts";
 import { Attempts } from "../../../../src/client/machine/attempts.ts";
@@ -48,11 +48,8 @@ it("a chroot in a list of preferred servers hides none of them", () => {
   expect(attemptsOf("far", ["a/app", "b/app"]).next()).toEqual(["a", "b", "far"]);
 });
 
-it("a malformed preferred server causes a warning that names the option and the mistake", () => {
-  const warnings = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
-  onTestFinished(() => warnings.mockRestore());
-  expect(attemptsOf("far", ["a", "b:x"]).next()).toEqual(["far"]);
-  expect(warnings.mock.calls[0]![0]).toMatch(/preferredServers.*the port of "b:x"/);
+it("a malformed preferred server is rejected with the option and the mistake", () => {
+  expect(() => attemptsOf("far", ["a", "b:x"])).toThrow(/preferredServers.*the port of "b:x"/);
 });
 
 function poolOf(seed = 1) {
