@@ -1,4 +1,4 @@
-import { formatTable } from "../src/base/table.ts";
+import { formatTable } from "../src/tools/table.ts";
 import { median, medianRatio, pairRatios, ratio, spread } from "../test/support/figures/statistics.ts";
 import type { Metric } from "./metric.ts";
 

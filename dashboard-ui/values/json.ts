@@ -1,10 +1,22 @@
+import { printParseErrorCode, visit } from "jsonc-parser";
 import { SyntaxIssue } from "./syntax.ts";
 
 const DEPTH_MAX = 500;
-const SPACE = /[ \t\r\n]*/y;
-const LITERAL = /true|false|null|-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?/y;
-/** Anything but a quote, a backslash or a control character, or else one escape. */
-const STRING_PART = /[ !#-[\]-\uffff]+|\\(?:["\\/bfnrt]|u[\da-fA-F]{4})/y;
+const MESSAGES: Readonly<Record<string, string>> = {
+  PropertyNameExpected: "Expected a key in double quotes",
+  ValueExpected: "Expected a value",
+  ColonExpected: "Expected a colon",
+  CommaExpected: "Expected a comma",
+  CloseBraceExpected: "Expected a comma or }",
+  CloseBracketExpected: "Expected a comma or ]",
+  EndOfFileExpected: "Expected the end of the text",
+  InvalidCommentToken: "JSON has no comments",
+  UnexpectedEndOfString: "Expected a closing quote",
+  UnexpectedEndOfNumber: "Invalid number",
+  InvalidUnicode: "Invalid escape",
+  InvalidEscapeCharacter: "Invalid escape",
+  InvalidCharacter: "A control character needs an escape",
+};
 
 /**
  * Validates JSON and reports each value with its path, exactly as it is written. `JSON.parse` would round large
@@ -12,56 +24,55 @@ const STRING_PART = /[ !#-[\]-\uffff]+|\\(?:["\\/bfnrt]|u[\da-fA-F]{4})/y;
  * @throws SyntaxIssue
  */
 export function scanJson(text: string, onValue: (path: string, source: string) => void = () => {}): void {
-  let at = text.startsWith("\ufeff") ? 1 : 0;
-  const skip = (pattern: RegExp): boolean => {
-    pattern.lastIndex = at;
-    if (!pattern.test(text)) return false;
-    at = pattern.lastIndex;
-    return true;
+  let depth = 0;
+  // The path of the innermost container, for as long as it has no content.
+  let emptyPath: string | undefined;
+  const begin = (
+    offset: number,
+    _length: number,
+    _line: number,
+    _column: number,
+    path: () => Steps,
+  ): void => {
+    if (++depth > DEPTH_MAX)
+      throw new SyntaxIssue(`Nested deeper than the limit of ${DEPTH_MAX} levels`, offset);
+    emptyPath = pathText(path());
   };
-  const take = (sign: string): boolean => {
-    skip(SPACE);
-    if (text[at] !== sign) return false;
-    at++;
-    return true;
+  const end = (source: string): void => {
+    depth--;
+    if (emptyPath !== undefined) onValue(emptyPath, source);
+    emptyPath = undefined;
   };
-  const fail = (message: string): never => {
-    throw new SyntaxIssue(message, at);
-  };
-  const restOfString = (): string => {
-    const start = at - 1;
-    while (skip(STRING_PART));
-    if (text[at] !== '"') fail(text[at] === "\\" ? "Invalid escape" : "Expected a closing quote");
-    return text.slice(start, ++at);
-  };
-  const items = (closing: string, item: (index: number) => void): void => {
-    let index = 0;
-    do item(index++);
-    while (take(","));
-    if (!take(closing)) fail(`Expected a comma or ${closing}`);
-  };
-  const member = (path: string, depth: number): void => {
-    if (!take('"')) fail("Expected a key in double quotes");
-    const key = restOfString();
-    if (!take(":")) fail("Expected a colon");
-    value(/^"[\w-]+"$/.test(key) ? `${path}${path && "."}${key.slice(1, -1)}` : `${path}[${key}]`, depth);
-  };
-  const value = (path: string, depth: number): void => {
-    if (depth > DEPTH_MAX) fail(`Nested deeper than the limit of ${DEPTH_MAX} levels`);
-    if (take("{")) {
-      if (take("}")) onValue(path, "{}");
-      else items("}", () => member(path, depth + 1));
-    } else if (take("[")) {
-      if (take("]")) onValue(path, "[]");
-      else items("]", (index) => value(`${path}[${index}]`, depth + 1));
-    } else if (take('"')) onValue(path, restOfString());
-    else {
-      const start = at;
-      if (!skip(LITERAL)) fail("Expected a value");
-      onValue(path, text.slice(start, at));
-    }
-  };
-  value("", 0);
-  skip(SPACE);
-  if (at < text.length) fail("Expected the end of the text");
+  visit(
+    text.replace(/^\ufeff/, " "),
+    {
+      onObjectBegin: begin,
+      onArrayBegin: begin,
+      onObjectEnd: () => end("{}"),
+      onArrayEnd: () => end("[]"),
+      onLiteralValue(_value, offset, length, _line, _column, path) {
+        emptyPath = undefined;
+        onValue(pathText(path()), text.slice(offset, offset + length));
+      },
+      onError(code, offset) {
+        throw new SyntaxIssue(
+          MESSAGES[printParseErrorCode(code)] ?? "Unexpected text. Strings need double quotes",
+          offset,
+        );
+      },
+    },
+    { disallowComments: true },
+  );
+}
+
+type Steps = readonly (string | number)[];
+
+function pathText(steps: Steps): string {
+  return steps.reduce<string>(
+    (path, step) =>
+      typeof step === "string" && /^[\w-]+$/.test(step)
+        ? `${path}${path && "."}${step}`
+        : `${path}[${JSON.stringify(step)}]`,
+    "",
+  );
 }

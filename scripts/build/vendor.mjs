@@ -4,7 +4,6 @@ import { TARGET } from "./compile.mjs";
 
 /** Large packages that are loaded on demand, with their entry points. Each becomes one file. */
 export const VENDORED = {
-  "cli-progress": "cli-progress",
   fastify: "fastify",
   "node-forge": "./scripts/build/node-forge-parts.cjs",
 };

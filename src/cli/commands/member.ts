@@ -1,6 +1,5 @@
 import { resolve } from "node:path";
 import { performance, sleep } from "../../base/real-time.ts";
-import { formatTable } from "../../base/table.ts";
 import { connect } from "../../client/connect.ts";
 import { KeeperError } from "../../client/errors.ts";
 import type { ConnectOptions } from "../../client/options.ts";
@@ -23,6 +22,7 @@ import { MemberEditor } from "../../server/joining/member-editor.ts";
 import { type PlannedServer, withMembers } from "../../tools/apply/directory/ensemble-plan.ts";
 import { recordPlan } from "../../tools/apply/directory/host-folders.ts";
 import { savedPlan } from "../../tools/apply/directory/saved-plan.ts";
+import { formatTable } from "../../tools/table.ts";
 import { CliError, CliExit } from "../frame/cli-error.ts";
 import { connectOptionsOf, requireUsableTls, serverOf } from "../frame/connection.ts";
 import type { Invocation } from "../frame/definition.ts";

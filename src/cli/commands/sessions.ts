@@ -1,4 +1,3 @@
-import { formatTable } from "../../base/table.ts";
 import { type Client, connect } from "../../client/index.ts";
 import { readable } from "../../dashboard/tree/reads.ts";
 import type { ReadableFilter } from "../../monitor/applications/session-names.ts";
@@ -11,6 +10,7 @@ import { readConnections } from "../../monitor/sessions/read-sessions.ts";
 import { SessionDirectory } from "../../monitor/sessions/session-directory.ts";
 import type { SessionDetail, SessionSummary, Wait } from "../../monitor/types.ts";
 import { printable } from "../../tools/printable.ts";
+import { formatTable } from "../../tools/table.ts";
 import { callAdmin } from "../frame/admin-call.ts";
 import { CliError, CliExit } from "../frame/cli-error.ts";
 import { connectOptionsOf, serverOf } from "../frame/connection.ts";

@@ -1,5 +1,7 @@
 const DELAY_MS = 1000;
+const REDRAW_MS = 100;
 const BAR_CHARS = 30;
+const CLEAR_TO_END = "\x1b[K";
 
 /** A progress bar for work that has several steps. */
 export interface StepProgress {
@@ -13,28 +15,29 @@ export interface StepProgress {
 export async function stepProgress(): Promise<StepProgress> {
   const stream = process.stderr;
   if (stream.isTTY !== true) return { update() {}, end() {} };
-  const { default: progress } = await import("cli-progress");
   let now = { step: "", done: 0, total: 0 };
   let timer: NodeJS.Timeout | undefined;
-  const bar = new progress.SingleBar({
-    stream,
-    clearOnComplete: true,
-    // This leaves the terminal's modes alone, so that Ctrl-C cannot leave them changed.
-    linewrap: true,
-    format: (_options, { startTime }) => {
-      const elapsedMs = Date.now() - startTime + DELAY_MS;
-      return `${barText(now.done, now.total, elapsedMs)} ${Math.floor(elapsedMs / 1000)} s  ${now.step}`;
-    },
-  });
+  let drawn = "";
+  const show = (line: string): void => {
+    if (line !== drawn) stream.write(`\r${line}${CLEAR_TO_END}`);
+    drawn = line;
+  };
+  const draw = (startMs: number): void => {
+    const elapsedMs = Date.now() - startMs;
+    const line = `${barText(now.done, now.total, elapsedMs)} ${Math.floor(elapsedMs / 1000)} s  ${now.step}`;
+    // A line that wraps could not be replaced.
+    show(line.slice(0, (stream.columns || 80) - 1));
+    timer = setTimeout(draw, REDRAW_MS, startMs);
+  };
   return {
     update(step, done = 0, total = 0) {
       now = { step, done, total };
-      timer ??= setTimeout(() => bar.start(1, 0), DELAY_MS);
+      timer ??= setTimeout(draw, DELAY_MS, Date.now());
     },
     end() {
       clearTimeout(timer);
       timer = undefined;
-      bar.stop();
+      show("");
     },
   };
 }

@@ -6,12 +6,12 @@ import {
   type PathTraffic,
   type TrafficUsage,
 } from "../../admin/top-traffic.ts";
-import { formatTable } from "../../base/table.ts";
 import { hexOf } from "../../monitor/commands.ts";
 import { znodeCountOf } from "../../monitor/read-status.ts";
 import { releaseOf } from "../../monitor/server-state.ts";
 import type { MemberStatus } from "../../monitor/types.ts";
 import { printable } from "../printable.ts";
+import { formatTable } from "../table.ts";
 import type { ClientRow, TopSample } from "./sampler.ts";
 
 /** One line of the screen. Its text has no control characters. */

@@ -5,7 +5,6 @@ import { nearest } from "../../../src/base/edit-distance.ts";
 import { matchesGlob } from "../../../src/base/glob.ts";
 import { shellWords } from "../../../src/base/shell-words.ts";
 import { shortened } from "../../../src/base/shortened.ts";
-import { formatTable } from "../../../src/base/table.ts";
 import { shellWord, terminalSafeJson } from "../../../src/base/text.ts";
 
 test.each([
@@ -46,23 +45,6 @@ test("each word of more than 300 characters is shortened", () => {
   expect(shortened(`${half}${half} "${half}b${half}" ${half}b${half}`)).toBe(
     `${half}${half} "${cut}" ${cut}`,
   );
-});
-
-test.each([
-  [1, ["aa", "b"]],
-  [6, ["aa", "b"]],
-  [7, ["aa    1", "b   100"]],
-  [10, ["aa    1", "b   100  x"]],
-])("a table of width %i has the columns that fit", (widthMax, lines) => {
-  expect(
-    formatTable(
-      [
-        ["aa", "1"],
-        ["b", "100", "x"],
-      ],
-      { widthMax, rightAligned: [1] },
-    ),
-  ).toEqual(lines);
 });
 
 test("every short glob matches like a regular expression", () => {

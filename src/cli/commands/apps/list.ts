@@ -12,9 +12,9 @@ import {
   verdictOf,
 } from "../../../applications/wording.ts";
 import { wallMs } from "../../../base/real-time.ts";
-import { formatTable } from "../../../base/table.ts";
 import type { ConnectOptions } from "../../../client/options.ts";
 import { printable } from "../../../tools/printable.ts";
+import { formatTable } from "../../../tools/table.ts";
 import { NOT_EXAMINED } from "../../definitions/monitor.ts";
 import { CliError, CliExit } from "../../frame/cli-error.ts";
 import { commandHint } from "../../frame/command-hint.ts";

@@ -13,9 +13,9 @@ import { isOfEarlierSeries, seriesOf } from "../../../backup/format/part-name.ts
 import { type Hole, holesIn, holeText } from "../../../backup/holes.ts";
 import { verifyBackups } from "../../../backup/restore-backup.ts";
 import { takeBackup } from "../../../backup/take-backup.ts";
-import { formatTable } from "../../../base/table.ts";
 import { zxidText } from "../../../protocol/zxid.ts";
 import { versionDirectories } from "../../../storage/directory/data-directory.ts";
+import { formatTable } from "../../../tools/table.ts";
 import { byteCount } from "../../print/byte-count.ts";
 import { type BackupContext, EXIT_PARTIAL } from "./backup-context.ts";
 import { findServer } from "./find-server.ts";

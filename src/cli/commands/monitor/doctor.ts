@@ -1,6 +1,5 @@
 import { existsSync, statSync } from "node:fs";
 import { sleep } from "../../../base/real-time.ts";
-import { formatTable } from "../../../base/table.ts";
 import { formatAddress } from "../../../client/connect-string.ts";
 import { BadInputError, type Examination, runChecks } from "../../../monitor/health/check.ts";
 import { examineServers, observeServers } from "../../../monitor/health/examine-servers.ts";
@@ -20,6 +19,7 @@ import { type HostMachine, THIS_MACHINE } from "../../../tools/doctor/machine.ts
 import { MIGRATION_CHECKS } from "../../../tools/doctor/migration-checks.ts";
 import { type ReportOptions, reportOf } from "../../../tools/doctor/report.ts";
 import { examineRules } from "../../../tools/doctor/rule-checks.ts";
+import { formatTable } from "../../../tools/table.ts";
 import { CliError } from "../../frame/cli-error.ts";
 import { connectOptionsOf, serverOf } from "../../frame/connection.ts";
 import type { Invocation } from "../../frame/definition.ts";

@@ -2,13 +2,13 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, expect, onTestFinished, test } from "vitest";
-import { formatTable } from "../../../../src/base/table.ts";
 import { splitLine } from "../../../../src/cli/commands/completion/split-line.ts";
 import { PROGRAM } from "../../../../src/cli/definitions/index.ts";
 import { credentialsOf, serverOf, tlsFilesOf } from "../../../../src/cli/frame/connection.ts";
 import type { CommandDefinition } from "../../../../src/cli/frame/definition.ts";
 import { runCommandLine } from "../../../../src/cli/frame/run-command-line.ts";
 import { adminUrlOf } from "../../../../src/monitor/admin-discovery.ts";
+import { formatTable } from "../../../../src/tools/table.ts";
 import { runMenagerie } from "../../../support/cli/run-menagerie.ts";
 
 function commandsOf(command: CommandDefinition, names: string[] = []): [string, CommandDefinition][] {

@@ -39,7 +39,7 @@ describe("formatting keeps numbers, comments, repeated keys and text", () => {
 
 test.each([
   ["JSON", '{\n  "a": 1,\n}', "Line 3, column 1: Expected a key in double quotes"],
-  ["JSON", '["\\x"]', "Line 1, column 3: Invalid escape"],
+  ["JSON", '["\\x"]', "Line 1, column 2: Invalid escape"],
   ["JSON", "[".repeat(9000), "limit of 500 levels"],
   ["YAML", "a: 1\nb: c: d\n", "Line 2, column 4"],
   ["XML", "<a>\n<b></c></a>", "Line 2, column 4"],

@@ -63,14 +63,8 @@ test("an export is read as editors save it, and imported parents first", () => {
     ],
   };
   const text = exportLines(file).join("").replaceAll("\n", "\r\n");
-  for (const marked of [text, `\ufeff${text}`])
-    for (const bytes of [
-      Buffer.from(marked),
-      Buffer.from(marked, "utf16le"),
-      Buffer.from(marked, "utf16le").swap16(),
-    ])
-      expect(readExport(bytes, "f")).toEqual({ ...file, isGuessed: false });
-  expect(readExport(Buffer.from(text, "latin1"), "f")).toEqual({ ...file, isGuessed: true });
+  for (const marked of [text, `\ufeff${text}`]) expect(readExport(Buffer.from(marked), "f")).toEqual(file);
+  expect(() => readExport(Buffer.from(text, "latin1"), "f")).toThrow("f is not UTF-8");
   expect(() => readExport(Buffer.from(text.replace("/grün", "/../b")), "f")).toThrow("f, znode 2 ");
   expect(() => readExport(Buffer.from(text.slice(0, -5)), "f")).toThrow("f is not JSON");
   const partial = exportLines({ ...file, unreadable: 2 }).join("");

@@ -2,7 +2,6 @@ import { existsSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
 import { parseWholeUnits } from "../../../../base/duration.ts";
 import { shellWords } from "../../../../base/shell-words.ts";
-import { formatTable } from "../../../../base/table.ts";
 import { parseIpAddress } from "../../../../core/auth/ip-address.ts";
 import { ExitCode } from "../../../../server/startup/exit-code.ts";
 import {
@@ -17,6 +16,7 @@ import { CertificateFolders } from "../../../../tools/certs/certificate-folders.
 import { type Certified, startsAfter } from "../../../../tools/certs/certified.ts";
 import { CertsError } from "../../../../tools/certs/certs-error.ts";
 import { CA_FOLDER, REVOCATION_FILE } from "../../../../tools/certs/file-names.ts";
+import { formatTable } from "../../../../tools/table.ts";
 import type { Output } from "../../../print/output.ts";
 import { withExitCode } from "../../init/directory-errors.ts";
 import { clientSettings, serverSettings } from "./settings-text.ts";
