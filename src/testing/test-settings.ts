@@ -10,6 +10,7 @@ export const TEST_SETTINGS: Readonly<Record<string, string>> = {
   maxClientCnxns: "0",
   "admin.enableServer": "false",
   "4lw.commands.whitelist": "*",
+  "history.admitAllClients": "true",
   extendedTypesEnabled: "true",
   "znode.container.checkIntervalMs": "1000",
   // The pause between deletions is a minute divided by this number, so there is practically none.
