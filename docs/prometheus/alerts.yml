@@ -169,7 +169,7 @@ groups:
           severity: warning
         annotations:
           condition: rules-not-enforced
-          summary: "{{ $labels.instance }}: The ensemble has rules, and an Apache or older member."
+          summary: "{{ $labels.instance }}: The ensemble has rules, and an Apache member."
           description: A client evades limits, blocks and restrictions by connecting to that member. Upgrade or migrate the member, or keep clients away from it.
       - alert: MenagerieRuleDamaged
         expr: rule_damaged_count > 0

@@ -3,7 +3,7 @@ import { INSPECTIONS, type Inspections } from "../protocol/inspection.ts";
 import { childOf } from "../protocol/path.ts";
 import { absence } from "./walk/paced-walk.ts";
 
-/** Queries the server about a path. Undefined if the caller may not read it, or on an Apache or older server. */
+/** Queries the server about a path. Undefined if the caller may not read it, or on an Apache server. */
 export async function inspect<Subject extends keyof Inspections>(
   client: Client,
   subject: Subject,

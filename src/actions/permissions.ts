@@ -152,7 +152,7 @@ export async function hasRules(client: Client): Promise<boolean> {
   return typeof rules !== "string" && Boolean(rules?.numChildren);
 }
 
-/** Finds a restricted parent through an older server. Each probe takes a txn there, so leaves are not probed. */
+/** Finds a restricted parent through an Apache server. Each probe takes a txn there, so leaves are not probed. */
 async function probeRules(
   client: Client,
   root: string,

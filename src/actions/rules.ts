@@ -26,7 +26,7 @@ const NEEDS_ADMINISTRATOR =
   "Only an administrator may see and change the rules: a super user, or a login to which the ACL of / gives all " +
   "permissions. Log in as one, or create the first with `menagerie init-admin USER`.";
 const NEEDS_LEADER =
-  "The leader is an Apache or older server, and does not let you store this change. Make a current Menagerie " +
+  "The leader is an Apache server, and does not let you store this change. Make a Menagerie " +
   "server the leader, or log in as a super user.";
 
 /** The report of the client's server. Undefined if that server does not know rules. @throws ActionError */
@@ -54,11 +54,11 @@ export async function currentRules(client: Client): Promise<RulesReport> {
   await tolerating("NOAUTH", client.sync("/"));
   const report = await readRules(client);
   if (report !== undefined) return report;
-  throw new ActionError("This is an Apache or older server, which does not know rules.", "UNIMPLEMENTED");
+  throw new ActionError("This is an Apache server, which does not know rules.", "UNIMPLEMENTED");
 }
 
 /**
- * Stores a rule that has been parsed, and removes expired ones that an older leader has left. Resolves with its id.
+ * Stores a rule that has been parsed, and removes expired ones that an Apache leader has left. Resolves with its id.
  *
  * @param replaced a rule that is removed in the same txn
  * @throws ActionError
@@ -124,15 +124,8 @@ function storedRule({ rules }: RulesReport, id: string): RuleStatus {
 
 /** What the members' reports warn of. With an `id`, also the restrictions that overlap that rule. */
 export function ruleWarnings(reports: readonly RulesReport[], id?: string): string[] {
-  const older = reports
-    .filter(({ authorities }) => authorities === undefined)
-    .map(
-      ({ serverId }) =>
-        `Server ${serverId} runs an older release, which also exempts the addresses that have all permissions on /.`,
-    );
   return [
     ...new Set(reports.flatMap(({ warnings }) => warnings)),
-    ...older,
     ...unmatched(reports, id),
     ...overlaps(reports[0]!.rules, id),
   ];

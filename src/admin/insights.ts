@@ -36,10 +36,10 @@ export type DiskSpace = {
   readonly directory: string;
   readonly free_bytes: number;
   readonly total_bytes: number;
-  /** What the server would delete before it ran out of space. Older servers omit it. */
-  readonly reclaimable_bytes?: number;
-  /** The free and reclaimable space that the server's snapshots call for, at the least. Older servers omit it. */
-  readonly needed_bytes?: number;
+  /** What the server would delete before it ran out of space. */
+  readonly reclaimable_bytes: number;
+  /** The free and reclaimable space that the server's snapshots call for, at the least. */
+  readonly needed_bytes: number;
 };
 
 /** The load during one interval. A duration is null if there was nothing to measure. */
@@ -122,6 +122,6 @@ export type OwnProblems = Readonly<Record<string, readonly string[]>>;
 export type LoadedTrust = Readonly<Record<string, string>>;
 
 /** The free space of a disk, plus what its server can delete. */
-export function availableBytes({ free_bytes, reclaimable_bytes = 0 }: DiskSpace): number {
+export function availableBytes({ free_bytes, reclaimable_bytes }: DiskSpace): number {
   return free_bytes + reclaimable_bytes;
 }

@@ -44,7 +44,8 @@ export async function readNamedTraffic(call: PageCall): Promise<Responses["traff
   const { site, ensemble, sessions, visitors, client } = call;
   const view = await viewOf(site, client);
   const traffic = await readTraffic(await ensemble.monitors(), TOP_ENTRIES_DEFAULT, view);
-  // Earlier releases do not filter their paths. One is only shown to a visitor who may list its parent.
+  // Members filter for the credentials of `menagerie dashboard`, and not for its visitor. So a path is only shown to a
+  // visitor who may list its parent.
   const parent = (path: string): string => path.slice(0, path.lastIndexOf("/")) || "/";
   const isReadable = readableBy(client);
   const [names, allowed] = await Promise.all([

@@ -26,7 +26,6 @@ const STALE_MS = 20_000;
 /** A firewall makes each attempt wait for its timeout, so an AdminServer that failed is skipped for a while. */
 const ADMIN_RETRY_MS = 10_000;
 
-/** Earlier releases omit the optional fields. */
 interface TimelineResponse {
   readonly events: readonly TimelineEvent[];
   readonly disks: readonly DiskSpace[];
@@ -265,11 +264,9 @@ export class MemberMonitor {
     const sentMs = this.#time.wallMs();
     const [{ events, disks, problems, trust, time: serverMs }, { samples }] = await Promise.all([
       queryCommand<TimelineResponse>(this.member, "timeline"),
-      queryCommand<{ samples: Sample[] }>(this.member, `history?after=${after}`),
+      queryCommand<{ samples: Sample[] }>(this.member, `load_samples?after=${after}`),
     ]);
     const served = events.findLast(({ kind }) => kind === "serving");
-    // Earlier releases do not report the state in which they serve, so only the readings show their roles.
-    const hasRoles = served === undefined || served.state !== undefined;
     // Ids start again at each start of the server, so an id alone does not identify an event.
     const keyOf = ({ id, time }: TimelineEvent): string => `${id} ${time}`;
     for (const event of events.filter((each) => !this.#seenEvents.has(keyOf(each)))) {
@@ -280,7 +277,7 @@ export class MemberMonitor {
         level,
         text,
         member: this.member.name,
-        role: hasRoles ? roleAfter(event, isStandalone) : undefined,
+        role: roleAfter(event, isStandalone),
       });
     }
     this.#own = {

@@ -14,9 +14,6 @@ import type { EnsembleTraffic } from "./types.ts";
 
 type Rates = Omit<EnsembleTraffic, "missing">;
 
-/** Earlier releases do not report these lists. */
-const NO_PROBLEMS = { errors: [], error_paths: [], error_clients: [], limited: [] };
-
 /**
  * Reads the members' top lists and merges them. Each has the `limit` top entries by each measure. Never rejects.
  * @param view needed inside a server, to which the members report everything
@@ -47,8 +44,7 @@ export async function readTraffic(
 function readRates(monitor: MemberMonitor, view: TrafficView | undefined): Promise<Rates | undefined> {
   const { member } = monitor;
   const read = async (): Promise<Rates> => {
-    const response = await queryCommand<TopTraffic>(member, `top_traffic?limit=${TOP_ENTRIES_MAX}`);
-    const reported: TopTraffic = { ...NO_PROBLEMS, ...response };
+    const reported = await queryCommand<TopTraffic>(member, `top_traffic?limit=${TOP_ENTRIES_MAX}`);
     const traffic = view === undefined ? reported : visibleTraffic(reported, view, TOP_ENTRIES_MAX);
     const seconds = traffic.window_ms / 1000;
     const rate = <Row extends TrafficUsage>(row: Row): Row => ({

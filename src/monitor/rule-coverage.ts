@@ -17,9 +17,9 @@ export function membersWithoutRules<Member extends MemberStatus>(members: readon
   );
 }
 
-export const COVERAGE_FIX = "Upgrade or migrate the member, or keep clients away from it.";
+export const COVERAGE_FIX = "Migrate the member, or keep clients away from it.";
 
 /** The warning about one member that enforces no rule. */
 export function coverageWarning(name: string): string {
-  return `${name} is an Apache or older server. It enforces no rule, so its clients can evade them. ${COVERAGE_FIX}`;
+  return `${name} is an Apache server. It enforces no rule, so its clients can evade them. ${COVERAGE_FIX}`;
 }

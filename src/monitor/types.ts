@@ -82,11 +82,11 @@ export interface MemberFacts extends MemberStatus {
   readonly isDiscovered?: true;
   /** When it was read. */
   readonly time: number;
-  /** Undefined for Apache and earlier releases. */
+  /** Undefined for Apache. */
   readonly ownProblems?: OwnProblems | undefined;
-  /** Undefined for Apache and earlier releases. */
+  /** Undefined for Apache. */
   readonly trust?: LoadedTrust | undefined;
-  /** Undefined for Apache and earlier releases. */
+  /** Undefined for Apache. */
   readonly clockOffset?: ClockOffset | undefined;
   /** The text of a timeline event about a slow sync in the last minute. */
   readonly slowSync?: string | undefined;
@@ -266,6 +266,6 @@ export interface EnsembleTraffic extends TrafficProblems {
   readonly clients: readonly ClientTraffic[];
   readonly sessions: readonly (SessionTraffic & { readonly member: string })[];
   readonly paths: readonly PathTraffic[];
-  /** The members that are not included: Apache's, older releases, and those whose AdminServer does not answer. */
+  /** The members that are not included: Apache's, and those whose AdminServer does not answer. */
   readonly missing: readonly string[];
 }

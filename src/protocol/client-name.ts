@@ -1,4 +1,4 @@
-// A client's name follows the last field of its ConnectRequest, where Apache and older servers stop reading. A request
+// A client's name follows the last field of its ConnectRequest, where Apache servers stop reading. A request
 // of its own would end the session on a server that requires a login before any request.
 import { JuteError, type JuteReader } from "./jute-reader.ts";
 import type { JuteWriter } from "./jute-writer.ts";

@@ -80,8 +80,7 @@ export interface RulesReport {
   readonly rules: readonly RuleStatus[];
   /** The znodes of the rules that have expired. */
   readonly expired: readonly string[];
-  /** Absent in the report of an older server, which also exempts the addresses in the ACL of `/`. */
-  readonly authorities?: RuleAuthorities;
+  readonly authorities: RuleAuthorities;
   /** The ways in which a client escapes the rules or could remove them, as sentences. */
   readonly warnings: readonly string[];
 }

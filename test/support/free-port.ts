@@ -59,7 +59,7 @@ function lock(port: number): Promise<Socket | undefined> {
       if (error.code === "EADDRINUSE") resolve(undefined);
       else reject(error);
     });
-    // The same lock as `startTestEnsemble` takes for a low port, and as the tests of earlier releases take for a high one.
+    // The same lock as `startTestEnsemble` takes for a low port.
     socket.bind(port % 0x8000, "127.0.0.1", () => resolve(socket));
   });
 }

@@ -79,7 +79,7 @@ function CopyOrMove({ path, znode: { stat }, verb, onClose }: ZnodeDialogProps &
         Copies the subtree with its data and ACLs
         {isMove && ", then deletes each original that has not changed meanwhile"}. This is not atomic.
         Ephemeral znodes are not copied. Container and TTL znodes become persistent
-        {isMove && " on an Apache or older server"}. {VERSIONS_NOTE}.
+        {isMove && " on an Apache server"}. {VERSIONS_NOTE}.
       </p>
       {total !== undefined && (
         <Facts

@@ -128,7 +128,7 @@ restore:
   from: ""
   # A zxid or a time. The default is the newest backup.
   at: ""
-  # Ends the backup's sessions, so that clients which still run see an expiry. It needs an image of 0.7.0 or later.
+  # Ends the backup's sessions, so that clients which still run see an expiry.
   endSessions: false
   endpoint: ""
   credentialsSecret: ""

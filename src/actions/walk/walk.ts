@@ -39,7 +39,7 @@ export class Traversal {
   }
 }
 
-/** Apache and older members list the znode of the rules, whose children only administrators may read. */
+/** Apache members list the znode of the rules, whose children only administrators may read. */
 function withoutRules(parent: string, names: readonly string[]): string[] {
   return parent === CONFIG_PATH ? names.filter((name) => childOf(parent, name) !== RULES_PATH) : [...names];
 }

@@ -50,8 +50,8 @@ export interface OwnReadings {
         directory: string;
         free_bytes: number;
         total_bytes: number;
-        reclaimable_bytes?: number;
-        needed_bytes?: number;
+        reclaimable_bytes: number;
+        needed_bytes: number;
       }[]
     | undefined;
   /** Undefined on a standalone server. */
@@ -135,13 +135,13 @@ export function ownMetrics(readings: OwnReadings): ExportedMetric[] {
       name: "menagerie_disk_reclaimable_bytes",
       help: "history and set-aside files that the server deletes when it needs their space (label: directory)",
       type: "gauge",
-      samples: disks.map(({ directory, reclaimable_bytes: value = 0 }) => ({ labels: { directory }, value })),
+      samples: disks.map(({ directory, reclaimable_bytes: value }) => ({ labels: { directory }, value })),
     },
     {
       name: "menagerie_disk_needed_bytes",
       help: "free and reclaimable space below which a disk is too full for the server's snapshots (label: directory)",
       type: "gauge",
-      samples: disks.map(({ directory, needed_bytes: value = 0 }) => ({ labels: { directory }, value })),
+      samples: disks.map(({ directory, needed_bytes: value }) => ({ labels: { directory }, value })),
     },
     {
       name: "menagerie_disk_size_bytes",

@@ -154,7 +154,7 @@ export const RESOURCE_CHECKS: readonly Check<ResourceFacts>[] = [
     alerts: [
       {
         name: "DiskNearlyFull",
-        expr: "(menagerie_disk_free_bytes + menagerie_disk_reclaimable_bytes or menagerie_disk_free_bytes) < clamp_max(menagerie_disk_size_bytes / 5, 10 * 2 ^ 30) or menagerie_disk_free_bytes + menagerie_disk_reclaimable_bytes < menagerie_disk_needed_bytes",
+        expr: "(menagerie_disk_free_bytes + menagerie_disk_reclaimable_bytes) < clamp_max(menagerie_disk_size_bytes / 5, 10 * 2 ^ 30) or menagerie_disk_free_bytes + menagerie_disk_reclaimable_bytes < menagerie_disk_needed_bytes",
         for: "1m",
         summary: "{{ $labels.instance }} has {{ $value | humanize1024 }}B free in {{ $labels.directory }}",
       },
@@ -289,7 +289,7 @@ export const RESOURCE_CHECKS: readonly Check<ResourceFacts>[] = [
   },
 ];
 
-/** Apache ZooKeeper and earlier releases report only the sums for each top-level znode. */
+/** Apache ZooKeeper reports only the sums for each top-level znode. */
 function summedQuotaProblems({ numbers }: ResourceFacts): (string | false)[] {
   return Object.keys(numbers).map((name) => {
     const [, top, unit] = /^(.*)_quota_(count|bytes)_limit_per_namespace$/.exec(name) ?? [];

@@ -53,7 +53,7 @@ export function readWatches(monitor: MemberMonitor): Promise<PathsBySession | un
   return readPaths(monitor, "wchc", "session_id_to_watched_paths");
 }
 
-/** The member's clients that watch a znode in any way. Apache and releases up to 0.5.0 ignore the parameter. */
+/** The member's clients that watch a znode in any way. Apache ignores the parameter. */
 export async function readWatchers(
   monitor: MemberMonitor,
   path: string,

@@ -49,7 +49,7 @@ export class EpochFiles {
     return (await this.#readText("currentEpoch"))?.endsWith(FENCE) ?? false;
   }
 
-  /** Keeps Apache and older versions from starting on this data (decision 44). `currentEpoch` must exist. */
+  /** Keeps Apache from starting on this data (decision 44). `currentEpoch` must exist. */
   async fence(): Promise<void> {
     await this.#write("currentEpoch", (await this.readCurrent())!, FENCE);
   }

@@ -9,7 +9,7 @@ export async function replaceLog(
   name: string,
   write: (file: DiskFile) => Promise<void>,
 ): Promise<void> {
-  // Apache and older tools would take `log.<zxid>.tmp` for a log file, so the new file starts under another name.
+  // Apache's tools would take `log.<zxid>.tmp` for a log file, so the new file starts under another name.
   const draft = `mended.${name}${TEMPORARY_SUFFIX}`;
   await writeFlushed(disk, pathIn(logDir, draft), write, { like: pathIn(logDir, name) });
   await disk.rename(pathIn(logDir, draft), pathIn(logDir, name));

@@ -82,7 +82,6 @@ export async function clientsOfPreviousCa(deployment: Deployment): Promise<strin
         x509_identity: name,
         remote_socket_address: address,
       } of await connectionsOf(deployment, host)) {
-        if (issuer === undefined) throw new Error("it runs an earlier release");
         if (issuers.includes(issuer ?? ""))
           lines.add(
             `${name} at ${address.replace(/^\/|:\d+$/g, "")} still uses it, and will be disconnected.`,

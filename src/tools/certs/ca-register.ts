@@ -46,13 +46,9 @@ export class CaRegister {
     this.#addLines(ISSUED_FILE, lines);
   }
 
-  /** Records certificates with their keys. 0.5.0 looks for the line without the key. */
+  /** Records certificates with their keys. */
   record(name: string, ...certificates: X509Certificate[]): void {
-    for (const each of certificates)
-      this.addIssued([
-        issuedLine(name, each.serialNumber),
-        issuedLine(name, each.serialNumber, keyIdOf(each)),
-      ]);
+    this.addIssued(certificates.map((each) => issuedLine(name, each.serialNumber, keyIdOf(each))));
   }
 
   /** All certificates that a name has had, even if its folder has been deleted. */
@@ -88,7 +84,7 @@ export class CaRegister {
   /** The revoked serial numbers, with the entries for their keys. @throws CertsError if a file is damaged */
   revoked(): string[] {
     const recorded = this.#serialNumbersIn(REVOKED_FILE);
-    // Releases up to 0.5.0 record a revocation only in the list, and one of them may still use this directory.
+    // Releases up to 0.5.0 stored a revocation only in the list.
     const list = readIfThere(this.#folder, REVOCATION_FILE);
     try {
       if (list !== undefined) recorded.push(...revokedSerialNumbers(list));
@@ -120,7 +116,7 @@ export class CaRegister {
   }
 }
 
-/** White space is percent-encoded, or 0.5.0 would sign the second word of `app copy` as a serial number of `app`. */
+/** White space is percent-encoded, because it separates the fields. */
 export function issuedLine(name: string, ...fields: string[]): string {
   return [name.replace(/[\s%]/g, (character) => encodeURIComponent(character)), ...fields].join(" ");
 }
@@ -138,7 +134,7 @@ export function parseIssued(lines: readonly string[]): Issued[] {
 
 /**
  * Adds the key of each revoked certificate, and each certificate of a revoked key. The latter is for the programs that
- * compare only serial numbers, such as servers up to 0.5.0.
+ * compare only serial numbers.
  */
 export function withSameKeys(revoked: readonly string[], issued: readonly Issued[]): string[] {
   const pairs = issued

@@ -42,7 +42,7 @@ test("rules hold for kazoo beside an Apache member, and Apache's clients cannot 
   await run("create /kafka");
   expect(await run(`rule add subtree /kafka write=${named("kafka")}`)).toMatchObject({
     code: 0,
-    err: expect.stringContaining(`${apache} is an Apache or older server`),
+    err: expect.stringContaining(`${apache} is an Apache server`),
   });
   expect((await run("doctor")).out).toContain("rules-not-enforced");
   // Our leader rejects what Apache forwards.

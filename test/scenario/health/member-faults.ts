@@ -366,7 +366,7 @@ const EDITED: Faults = {
   "rules-not-enforced": () =>
     examine(
       running(healthy).map((member, index) => {
-        // The first member is an older release, which has no such metric.
+        // The first member has no such metric, as if it were Apache.
         const line = index === 0 ? "" : "zk_rule_count\t1\n";
         return {
           ...member,

@@ -75,7 +75,7 @@ export async function collect<T>(values: AsyncIterable<T>): Promise<T[]> {
   return all;
 }
 
-/** A client whose server answers inspections as Apache and older servers do. */
+/** A client whose server answers inspections as Apache servers do. */
 export function withoutInspections(client: Client): Client {
   return intercept(
     client,

@@ -23,7 +23,7 @@ export async function readServerTree(address: string, tls?: ConnectOptions["tls"
     await client.sync("/");
     const nodes = new Map<string, TreeNode>();
     await readBelow(client, "/", nodes);
-    // Only Apache and older members list this znode.
+    // Only Apache members list this znode.
     await readBelow(client, RULES_PATH, nodes);
     return nodes;
   } finally {

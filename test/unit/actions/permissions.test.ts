@@ -94,7 +94,7 @@ test("a rule forbids a whole ACL change, but not a partial one", async () => {
   expect(await planAclChange(world.zk, root, { signal: NEVER_ABORTED, partial: true })).toHaveLength(5);
 });
 
-test("the rules of an older server are probed at the parents of the writes", async () => {
+test("the rules of an Apache server are probed at the parents of the writes", async () => {
   const root = await restricted();
   const client = withoutInspections(
     Object.assign(world.zk.namespace("/"), { exists: async () => ({ numChildren: 1 }) }),

@@ -41,7 +41,7 @@ test("any two clocks are compared, and five seconds are tolerated", async () => 
 
 test.each([
   ["Apache", { srvr: "Zookeeper version: 3.9.4-abc\nMode: leader\n" }, ["srvr"]],
-  ["an earlier release", { srvr: SRVR, admn: '{"state":"off"}' }, ["srvr", "admn"]],
+  ["a server that reports no time", { srvr: SRVR, admn: '{"state":"off"}' }, ["srvr", "admn"]],
   ["an unreachable server", {}, ["srvr"]],
 ])("%s has no offset", async (_name, script: Script, queries) => {
   const member = scriptedMember(script);

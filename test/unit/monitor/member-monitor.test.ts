@@ -27,7 +27,7 @@ function server(id = 1, role = "follower", zxid = 0x1_0000_0005) {
         server_stats: { server_stats: { server_state: state.role, last_processed_zxid: zxid } },
         configuration: { server_id: id },
         timeline: state.hasTimeline && state,
-        history: { samples: state.samples.filter(({ time }) => time > Number(after)) },
+        load_samples: { samples: state.samples.filter(({ time }) => time > Number(after)) },
       }[name!];
       if (!state.isUp || !response) throw new Error("refused");
       return JSON.stringify({ ...response, error: null });
@@ -179,7 +179,7 @@ const at = (seconds: number) => START_MS + 1000 * seconds;
 const menagerie = (events: object[] = [], samples: object[] = []): Script => ({
   ...serving("follower", { version: "menagerie" }),
   timeline: { events, disks: [] },
-  history: { samples },
+  load_samples: { samples },
 });
 const eventAt = (seconds: number, kind: string, state?: string) => ({
   id: 1,
@@ -249,9 +249,9 @@ test("a server's own samples replace those that were taken from outside", async 
   const { monitor, readAt, queries } = await polled(serving());
   for (const seconds of [5, 10, 15]) await readAt(seconds);
   await readAt(16, menagerie([], [{ time: at(10), watches: 7 }]));
-  expect(queries).toContain("history?after=0");
+  expect(queries).toContain("load_samples?after=0");
   await readAt(17, menagerie());
-  expect(queries).toContain(`history?after=${at(10)}`);
+  expect(queries).toContain(`load_samples?after=${at(10)}`);
   await readAt(18, { monitor: undefined });
   expect(monitor.loadSamples(0)).toMatchObject({
     isSampled: false,

@@ -7,19 +7,18 @@ import tls from "node:tls";
 
 const { MENAGERIE_CA: caFile, MENAGERIE_CERT: certFile, MENAGERIE_KEY: keyFile, PATH = "" } = process.env;
 
-/** The image's reader accepts every file that its server does. Images up to 0.8.0 have none. */
+/** The image's reader accepts every file that its server does. */
 function readerOfImage() {
   const command = PATH.split(":")
     .map((directory) => join(directory, "menagerie"))
     .find((file) => existsSync(file));
-  const file = command && join(realpathSync(command), "../tls-files.js");
-  return file && existsSync(file) ? createRequire(import.meta.url)(file) : undefined;
+  return createRequire(import.meta.url)(join(realpathSync(command), "../tls-files.js"));
 }
 
 /** Reads the files for each connection, because the Secret may have been renewed. */
 async function tlsOptions() {
   const [ca, cert, key] = [caFile, certFile, keyFile].map((file) => file && readFileSync(file));
-  const read = await readerOfImage()?.withNamedFiles({ ca, cert, key, caFile, certFile, keyFile });
+  const read = await readerOfImage().withNamedFiles({ ca, cert, key, caFile, certFile, keyFile });
   // With an offline root, ca.crt holds only the issuing CA.
   return { ca, cert, key, ...read, allowPartialTrustChain: true };
 }

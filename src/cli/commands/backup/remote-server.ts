@@ -39,7 +39,7 @@ function isTlsFailure(code = ""): boolean {
 /** A running server, reached through its AdminServer. All methods throw BackupRejectedError. */
 export class RemoteServer implements Source {
   readonly name: string;
-  /** Its `admin.restore.maxBytes`, once data has been read from it. Older servers do not report that. */
+  /** Its `admin.restore.maxBytes`, once data has been read from it. */
   restoreBytesMax: number | undefined;
   readonly #url: URL;
   readonly #identity: AdminIdentity;
@@ -149,7 +149,7 @@ export class RemoteServer implements Source {
       return { checkpoint: JSON.parse(checkpoint), response };
     const { error } = await this.#json(response);
     if (error?.startsWith("Unknown command")) {
-      throw this.#rejected("runs Apache ZooKeeper or an older Menagerie: use --data-dir on its machine");
+      throw this.#rejected("runs Apache ZooKeeper: use --data-dir on its machine");
     }
     const advice = statusCode === 401 || statusCode === 403 ? `. ${this.#nextStep()}` : "";
     throw this.#rejected(`answered with status ${statusCode}: ${error}${advice}`);

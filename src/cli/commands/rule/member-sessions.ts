@@ -69,8 +69,8 @@ export async function withMemberSessions(
       const silent = attempts.filter(({ client }) => client === undefined).map(({ address }) => address);
       const which = silent.length > 0 ? `${silent.join(", ")} did not answer` : "name them all in --server";
       warnings.push(
-        `${missing} of ${members!.servers.length} members could not be asked (${which}). A current Menagerie server ` +
-          "enforces the rules whenever it serves, but an Apache or older one does not.",
+        `${missing} of ${members!.servers.length} members could not be asked (${which}). A Menagerie server ` +
+          "enforces the rules whenever it serves, but an Apache one does not.",
       );
     }
     const all = [...clients.values()];

@@ -114,7 +114,7 @@ async function unknownWriters(
 }
 
 function authorityLines([report]: readonly RulesReport[]): string[] {
-  return report?.authorities === undefined ? [] : [authoritiesText(report.authorities)];
+  return report === undefined ? [] : [authoritiesText(report.authorities)];
 }
 
 /** `menagerie rule remove`. */

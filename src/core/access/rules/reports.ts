@@ -119,7 +119,7 @@ function warningsOf(tree: DataTree, options: ServerOptions): string[] {
     );
   if (isOpen(CONFIG_PATH, Perms.CREATE | Perms.DELETE | Perms.ADMIN))
     warnings.push(
-      `The ACL of ${CONFIG_PATH} is open, so any client could have stored rules under an Apache or older leader.`,
+      `The ACL of ${CONFIG_PATH} is open, so any client could have stored rules under an Apache leader.`,
     );
   return warnings;
 }

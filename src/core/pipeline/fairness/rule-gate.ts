@@ -23,7 +23,7 @@ export function needsCheck(
 
 /**
  * Rejects what the rules deny before it enters the pipeline: the requests of a blocked client, and on a learner the
- * writes to a restricted subtree, which an Apache or older leader would accept. Everything else is checked by its
+ * writes to a restricted subtree, which an Apache leader would accept. Everything else is checked by its
  * operation. Returns the request to pass on.
  */
 export function checkRules(context: Context, request: Request, connection: Connection): Request {

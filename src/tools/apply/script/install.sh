@@ -50,12 +50,8 @@ restore() {
   # The outcome is part of the report, because all hosts must agree on it.
   sessions=
   if [ "$restore_sessions" = end ]; then
-    if in_service menagerie restore --help 2>/dev/null | grep -q -e --end-sessions; then
-      set -- "$@" --end-sessions
-      sessions=" Its sessions end."
-    else
-      echo "warn: The package on this host is too old to end the backup's sessions. Upgrade it, or restart all clients."
-    fi
+    set -- "$@" --end-sessions
+    sessions=" Its sessions end."
   fi
   report=$(in_service menagerie restore "${restore_from:-$backups}" "$@" 2>"$stage/.notes") || fail "$(cat "$stage/.notes")"
   # A plain restore can choose among several branches by time, which could give this ensemble the data of another.

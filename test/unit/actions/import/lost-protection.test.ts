@@ -121,7 +121,7 @@ test.each([
   ["/app", null],
   ["", { numChildren: 1 }],
 ])(
-  "with the chroot %j and the rules %j, an older server cannot tell what a move loses",
+  "with the chroot %j and the rules %j, an Apache server cannot tell what a move loses",
   async (chroot, rules) => {
     const client = { chroot, get: () => world.zk.get("/missing"), exists: async () => rules };
     expect(await lostPolicies(idleClient(client), "/a", "/b")).toEqual([

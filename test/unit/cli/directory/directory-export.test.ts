@@ -101,7 +101,7 @@ test("an omission is reported when it begins, and again when it returns", async 
   expect(warnings).toEqual(Array(2).fill(`${root}/.git is not exported, because its name is reserved.`));
 });
 
-test("a new rule on reads makes files private, also below a chroot and on an older server", async () => {
+test("a new rule on reads makes files private, also below a chroot and on an Apache server", async () => {
   const root = await world.plant("/read", "/write");
   await world.protect("/", "cdrw");
   await using client = await connect(world.server.connectString + root);

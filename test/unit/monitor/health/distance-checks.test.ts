@@ -78,7 +78,7 @@ it.each<[string, ServerFacts[]]>([
   ["requests queue up", withNumbers(5, { outstanding_requests: 900 })],
   ["a voter is down", far(4, () => ({ role: "unreachable" }))],
   ["a voter runs Apache", far(4, () => ({ version: "3.9.4-abc" }))],
-  ["the leader runs an earlier release", far(5, () => ({ numbers: { leader_uptime: 60_000 } }))],
+  ["the leader reports no distances", far(5, () => ({ numbers: { leader_uptime: 60_000 } }))],
   ["a transfer is already due", preferring(1, 2)],
 ])("gives no advice if %s", (_, servers) => {
   expect(problemsOf(servers)).toEqual([]);

@@ -171,7 +171,7 @@ test("sessions are sorted before the list is cut, and those without a value come
   }
 });
 
-test("watchers fall back to the data watches of older members, with a note", async () => {
+test("watchers fall back to the data watches of Apache members, with a note", async () => {
   const { directory } = ensembleOf(
     { watch_summary: { watchers: { 1: ["children"] } } },
     { watch_summary: {}, wchc: watches({ 2: ["/x", "/a"], 3: ["/a/b"], 4: ["/a"] }) },
