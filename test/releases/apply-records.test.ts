@@ -147,7 +147,7 @@ it("today's apply extends a revocation of 91945877 to an older copy's renewals",
   revoked.push(keyless, serialNumberOf(name));
   // Without its key, as 0.5.0 records it, a renewal is revoked as a precaution and listed in `learnt`.
   const issued = "certs/authority/issued";
-  writeFileSync(path(issued), read(issued).replace(new RegExp(`^${name} ${keyless} .*\n`, "m"), ""));
+  writeFileSync(path(issued), read(issued).replace(new RegExp(`^(${name} ${keyless}) .*`, "m"), "$1"));
   await today(...APPLY);
   expect(revokedSerialNumbers(read(`${HOST}/tls/crl.pem`))).toEqual(expect.arrayContaining(revoked));
   expect(new CaRegister(path("certs/authority")).learnt()).toContain(keyless);

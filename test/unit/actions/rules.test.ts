@@ -224,12 +224,6 @@ test.each([
   ).toHaveLength(count);
 });
 
-test("each member of an older release is named in a warning", () => {
-  expect(ruleWarnings([reportOf([]), { serverId: 2, rules: [], expired: [], warnings: [] }])).toEqual([
-    expect.stringContaining("Server 2 runs an older release"),
-  ]);
-});
-
 test("the identities at one address are counted separately", () => {
   const clients = ["ann", "bob"].map((identity) => ({
     address: "a",

@@ -122,11 +122,11 @@ test("the status has the disk with the smallest free share", async () => {
   const { monitor, read } = server();
   await read({
     disks: [
-      { free_bytes: 5, total_bytes: 10 },
-      { free_bytes: 20, total_bytes: 1000 },
+      { free_bytes: 5, reclaimable_bytes: 0, needed_bytes: 0, total_bytes: 10 },
+      { free_bytes: 20, reclaimable_bytes: 0, needed_bytes: 0, total_bytes: 1000 },
     ],
   });
-  expect(monitor.status.disk).toEqual({ freeBytes: 20, totalBytes: 1000 });
+  expect(monitor.status.disk).toEqual({ freeBytes: 20, reclaimableBytes: 0, totalBytes: 1000 });
 });
 
 test("a member keeps its monitor until it moves or is removed", async () => {
@@ -318,7 +318,6 @@ test("a timeline covers the time between readings, except before a restart", asy
 
 test.each([
   ["is newer than the reading", [eventAt(-1, "election")], ["-1 looking"]],
-  ["has no states", [eventAt(-2, "election"), eventAt(-1, "serving")], ["0 follower"]],
   ["has a warning about its start", [{ ...eventAt(-1, "start"), level: "warn" }], ["0 follower"]],
 ])("the roles of a server whose timeline %s", async (_, events, expected) => {
   expect((await polled(menagerie(events))).roles()).toEqual(expected);

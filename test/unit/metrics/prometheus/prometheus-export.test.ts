@@ -56,8 +56,8 @@ test("each reading is exported under its own name and in its unit", () => {
     highSequenceCounter: 0,
     health: { findings: [{ advice: 'a\n"b"\n\\' }], settings: [{ key: "k", value: "" }], lastZxid: 0 },
     disks: [
-      { directory: "a", free_bytes: 1, total_bytes: 2 },
-      { directory: "b", free_bytes: 0, total_bytes: 4 },
+      { directory: "a", free_bytes: 1, reclaimable_bytes: 0, needed_bytes: 0, total_bytes: 2 },
+      { directory: "b", free_bytes: 0, reclaimable_bytes: 0, needed_bytes: 0, total_bytes: 4 },
     ],
     holds: { keptConnections: 5, resubmittedWrites: 6, abandoned: 7, durationMs: summaryOf(8) },
     expiryWaits: { a: 9, b: 0 },

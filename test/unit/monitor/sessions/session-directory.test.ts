@@ -32,6 +32,10 @@ const traffic = (fields: object) => ({
   clients: [],
   sessions: [],
   paths: [],
+  errors: [],
+  error_paths: [],
+  error_clients: [],
+  limited: [],
   ...fields,
 });
 
