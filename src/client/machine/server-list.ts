@@ -29,14 +29,17 @@ export class ServerList {
   /** The servers to try next, ahead of the round robin. */
   #queued: DialTarget[] = [];
 
-  /** @param preferred the servers with which each round begins. They are added to every list that lacks them. */
+  /**
+   * @param preferred the servers with which each round begins. Those among `servers` stay in every later list, which may
+   *   have other names for them. Any other could be of another ensemble, so it counts only while a list has it.
+   */
   constructor(
     servers: readonly ServerAddress[],
     rng: Rng,
     isShuffled: boolean,
     preferred: readonly ServerAddress[] = [],
   ) {
-    this.#preferred = preferred;
+    this.#preferred = preferred.filter((server) => matcherOf(servers)?.(server));
     this.#isPreferred = matcherOf(preferred);
     this.#rng = rng;
     this.#isShuffled = isShuffled;

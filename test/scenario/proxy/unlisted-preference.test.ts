@@ -1,8 +1,6 @@
 // `--prefer` names a server that `--server` lacks, and the proxy starts while the listed one is down.
-import { once } from "node:events";
-import { type AddressInfo, createServer } from "node:net";
 import { expect, onTestFinished, test } from "vitest";
-import { connect } from "../../../src/client/index.ts";
+import { connect, connectLazily } from "../../../src/client/index.ts";
 import { InProcessEnsemble } from "../../support/servers/in-process-ensemble.ts";
 import { inProcessProxy } from "../../support/servers/in-process-proxy.ts";
 import { startInProcessServer } from "../../support/servers/test-server.ts";
@@ -18,58 +16,29 @@ async function withoutFirstMember() {
   return { ensemble, addressOf: (id: number) => `127.0.0.1:${ensemble.member(id).clientPort}` };
 }
 
-test("a member serves with a warning, and keeps its sessions when the listed server returns", async () => {
+test("a member is used once the listed server has confirmed it", async () => {
   const { ensemble, addressOf } = await withoutFirstMember();
-  const { port, log, proxy } = await inProcessProxy(addressOf(1), { prefer: addressOf(2) });
-  await using zk = await connect(`127.0.0.1:${port}`, { afterExpiry: "end" });
-  expect(log.messages("warn").join()).toContain("used untested");
+  const { port, proxy } = await inProcessProxy(addressOf(1), { prefer: addressOf(2), fixedServers: true });
+  const names = () => proxy.status().servers.map(({ name }) => name);
+  expect(names()).toEqual([addressOf(1)]);
   await ensemble.start(1);
-  await until("all are confirmed", () => proxy.status().servers.length === 3, DEADLINE_MS);
-  await zk.create("/kept");
-  expect(log.messages("warn").join()).not.toContain("failed the test");
+  await until("it is confirmed", () => names().includes(addressOf(2)), DEADLINE_MS);
+  await ensemble.stop(1);
+  await using zk = await connect(`127.0.0.1:${port}`);
+  await zk.create("/served");
 });
 
-test("another ensemble is used only until the listed server shows that", async () => {
+test("another ensemble gets no write, neither before the listed server returns nor afterwards", async () => {
   const { ensemble, addressOf } = await withoutFirstMember();
   const foreign = `127.0.0.1:${(await startInProcessServer()).port}`;
   const { port, log, proxy } = await inProcessProxy(addressOf(1), { prefer: foreign, fixedServers: true });
-  await using early = await connect(`127.0.0.1:${port}`, { afterExpiry: "end" });
-  await early.create("/foreign");
+  await using zk = connectLazily(`127.0.0.1:${port}`, { requestDeadlineMs: DEADLINE_MS });
+  const created = zk.create("/written");
   await ensemble.start(1);
-  await until("it is withdrawn", () => log.messages("warn").join().includes("failed the test"), DEADLINE_MS);
-  await until("its client is disconnected", () => early.state !== "connected", DEADLINE_MS);
-  await using late = await connect(`127.0.0.1:${port}`);
-  expect(await late.exists("/foreign")).toBeNull();
+  await created;
+  await until("the test has failed", () => log.messages("warn").join().includes("is not used"), DEADLINE_MS);
 
-  // New credentials start the test again, which must remember its result.
-  await ensemble.stop(1);
-  proxy.useCredentials({});
-  await until("the outage is seen", () => !proxy.status().isReady, DEADLINE_MS);
   expect(proxy.status().servers.map(({ name }) => name)).toEqual([addressOf(1)]);
-});
-
-test("an untested server is not used while a confirmed member serves", async () => {
-  const { ensemble, addressOf } = await withoutFirstMember();
-  await ensemble.start(1);
-  await ensemble.untilServing();
-  let [isServing, probes] = [false, 0];
-  const foreign = createServer((socket) => {
-    if (isServing) probes++;
-    socket
-      .on("error", () => {})
-      .resume()
-      .end(isServing ? "Mode: standalone\n" : "");
-  });
-  await once(foreign.listen(0, "127.0.0.1"), "listening");
-  onTestFinished(() => void foreign.close());
-  const prefer = `127.0.0.1:${(foreign.address() as AddressInfo).port}`;
-  const { proxy } = await inProcessProxy(addressOf(1), { prefer });
-  const serving = () => proxy.status().servers.filter(({ health }) => health === "serving").length;
-  await until("all are confirmed", () => serving() === 3, DEADLINE_MS);
-  await ensemble.stop(1);
-  await ensemble.untilServing();
-  await until("the others serve", () => serving() === 2, DEADLINE_MS);
-  isServing = true;
-  await until("its first test has ended", () => probes >= 2, DEADLINE_MS);
-  expect(proxy.status().servers.map(({ name }) => name)).not.toContain(prefer);
+  await using stranger = await connect(foreign);
+  expect(await stranger.exists("/written")).toBeNull();
 });

@@ -1,4 +1,4 @@
-import { expect, test, vi } from "vitest";
+import { expect, test } from "vitest";
 import { formatAddress, parseServerList } from "../../../src/client/connect-string.ts";
 import { connect } from "../../../src/client/index.ts";
 import { startTestServer } from "../../../src/testing/index.ts";
@@ -14,15 +14,12 @@ test.each([
   expect(parseServerList(preferred, parseServerList(listed)).map(formatAddress).join()).toBe(expected);
 });
 
-test("a client warns only of a preferred server that its connect string lacks", async () => {
+test("a client rejects a preferred server that its connect string lacks", async () => {
   await using own = await startTestServer();
   await using other = await startTestServer();
-  const log = { debug() {}, info() {}, warn: vi.fn() };
-  await (await connect(own.connectString, { log, preferredServers: own.connectString })).close();
-  expect(log.warn).not.toHaveBeenCalled();
-  await (await connect(own.connectString, { log, preferredServers: other.connectString })).close();
-  expect(log.warn).toHaveBeenCalledExactlyOnceWith(
-    { code: "MENAGERIE_UNLISTED_SERVER" },
-    expect.stringContaining(other.connectString),
-  );
+  await (await connect(own.connectString, { preferredServers: own.connectString })).close();
+  await expect(connect(own.connectString, { preferredServers: other.connectString })).rejects.toMatchObject({
+    name: "MisuseError",
+    message: expect.stringContaining(`${other.connectString}, which the connect string lacks`),
+  });
 });

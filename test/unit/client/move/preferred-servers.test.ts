@@ -26,6 +26,15 @@ it("a client keeps its preferred servers if a new list has other names", () => {
   expect(next()).toEqual(["near", "10.0.0.1", "10.0.0.2"]);
 });
 
+it("a preferred server that the first list lacks is used only while a later list has it", () => {
+  const { list, next } = attemptsOf("far", "near");
+  expect(next()).toEqual(["far"]);
+  list.update(addresses("far,near"), undefined);
+  expect(next()).toEqual(["near", "far"]);
+  list.update(addresses("far"), undefined);
+  expect(next()).toEqual(["far"]);
+});
+
 it("a client tries each address of a preferred name before another server", () => {
   const { list, next } = attemptsOf("near,far", "near");
   list.next();
@@ -45,7 +54,7 @@ it("after a failed move, a client tries the servers that have cost it time last"
 });
 
 it("a chroot in a list of preferred servers hides none of them", () => {
-  expect(attemptsOf("far", ["a/app", "b/app"]).next()).toEqual(["a", "b", "far"]);
+  expect(attemptsOf("far,a,b", ["a/app", "b/app"]).next()).toEqual(["a", "b", "far"]);
 });
 
 it("a malformed preferred server is rejected with the option and the mistake", () => {
