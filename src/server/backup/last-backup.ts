@@ -9,8 +9,9 @@ import { ignoreDiskError } from "./crash-marker.ts";
 const NAME = "backup.last";
 
 /**
- * A file in `dataDir` with the location and the name of the schedule's last backup. The mount point of a share that has
- * gone, as after a reboot, would otherwise pass for a new location. A failure of this file prevents no backup.
+ * A file in `dataDir` with the location and the name of a backup that this server has stored or seen there. The mount
+ * point of a share that has gone, as after a reboot, would otherwise pass for a new location. A failure of this file
+ * prevents no backup.
  */
 export class LastBackup {
   readonly #disk: Disk;
@@ -23,6 +24,12 @@ export class LastBackup {
 
   /** Pruning removes a backup only after a later one is stored, so a location with neither has lost its files. */
   async hasVanished(store: BackupStore): Promise<boolean> {
+    const last = await this.nameIn(store);
+    return last !== undefined && (await store.list()).every(({ name }) => name < last);
+  }
+
+  /** The recorded backup, if it is of this location. */
+  async nameIn(store: BackupStore): Promise<string | undefined> {
     const bytes = await this.#disk.readFile(pathIn(this.#dataDir, NAME)).catch(ignoreDiskError);
     const [location, last] =
       bytes === undefined
@@ -30,8 +37,7 @@ export class LastBackup {
         : decodeText(bytes)
             .trim()
             .split(/\s*[\r\n]/);
-    if (location !== store.location || last === undefined) return false;
-    return (await store.list()).every(({ name }) => name < last);
+    return location === store.location ? last : undefined;
   }
 
   async record({ location }: BackupStore, name: string): Promise<void> {
