@@ -33,7 +33,7 @@ function newDirectory(): string {
 /** Restores a backup into a new data directory, and lists what a server finds there. */
 async function restored(location: string, ...flags: string[]): Promise<string[]> {
   const dataDir = join(newDirectory(), "restored");
-  await menagerie(["restore", location, "--data-dir", dataDir, ...flags]);
+  await menagerie(["restore", location, "--data-dir", dataDir, "--keep-sessions", ...flags]);
   await using server = await startTestServer({ storage: "disk", dataDir, settings: SETTINGS });
   return await listing(await server.connect(OWNER));
 }

@@ -128,8 +128,10 @@ restore:
   from: ""
   # A zxid or a time. The default is the newest backup.
   at: ""
-  # Ends the backup's sessions, so that clients which still run see an expiry.
-  endSessions: false
+  # The id of a branch, or a host that has written it. It is needed if several ensembles have written to the location.
+  branch: ""
+  # Ends the backup's sessions, so that clients which still run see an expiry. Stop those before you set it to false.
+  endSessions: true
   endpoint: ""
   credentialsSecret: ""
   passwordSecret: ""

@@ -134,8 +134,7 @@ const restore = backupCommand("restore", {
     KEEP_SESSIONS_FLAG,
     {
       syntax: "--end-sessions",
-      description:
-        "end the backup's sessions, so that their clients see an expiry (default without --data-dir)",
+      description: "end the backup's sessions, so that their clients see an expiry (default)",
       conflicts: ["keepSessions"],
     },
     DRY_RUN_FLAG,

@@ -32,7 +32,7 @@ test.each([...inFullTier("apache-3.8"), "apache-3.9"] as const)(
     const last = await write("/third");
     expect(await menagerie(["backup", file, "--data-dir", dataDir])).toContain("Wrote the incremental");
 
-    await menagerie(["restore", file, "--at", `${point}`, "--data-dir", newDir]);
+    await menagerie(["restore", file, "--at", `${point}`, "--data-dir", newDir, "--keep-sessions"]);
     const restored = await serve(kind, { ...options, dataDir: newDir });
     expect(await walkTree(restored.port)).toEqual(tree);
     expect((await restored.zk.set("/first", "later")).mzxid).toBeGreaterThan(last);

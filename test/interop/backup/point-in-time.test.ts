@@ -119,7 +119,7 @@ test(`backups of ${ZNODES} changing znodes restore to ${POINTS_IN_TIME} random p
     const point = inside[rng.below(inside.length)]!;
     const by = count % 2 === 0 ? "zxid" : "timeMs";
     const at = by === "zxid" ? `${point.zxid}` : new Date(point.timeMs).toISOString();
-    await menagerie(["restore", backups, "--at", at, "--data-dir", target]);
+    await menagerie(["restore", backups, "--at", at, "--data-dir", target, "--keep-sessions"]);
     await expectData(
       target,
       writes.filter((write) => write[by] <= point[by]),

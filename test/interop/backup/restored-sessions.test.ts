@@ -112,7 +112,7 @@ it("Curator, kazoo and our recipes recover from a restore of locks that they hav
 
   // Into new directories, as apply --recreate backup does. The clients have seen several epochs that no backup has.
   const restored = scratch();
-  await menagerie(["restore", backups, "--data-dir", restored, "--end-sessions"]);
+  await menagerie(["restore", backups, "--data-dir", restored]);
   await ensemble.stop((await ensemble.leader()).sid);
   await ensemble.leader();
   await lockAll();

@@ -157,9 +157,9 @@ test("the values of 5f255831 still end the sessions of a restore, and add no vol
     ...released,
     // With --reuse-values, Helm leaves out the defaults that the release lacks.
     persistence: { ...released.persistence, log: null },
-    restore: { ...released.restore, from: "s3://bucket/old", endSessions: true },
+    restore: { ...released.restore, from: "s3://bucket/old", endSessions: null, branch: null },
   });
-  expect(JSON.stringify(servers.template)).toContain("RESTORE_END_SESSIONS");
+  expect(JSON.stringify(servers.template)).toContain('{"name":"RESTORE_SESSIONS","value":"end"}');
   expect(servers.volumeClaimTemplates).toMatchObject([{ metadata: { name: "data" } }]);
 });
 

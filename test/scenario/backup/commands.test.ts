@@ -97,7 +97,9 @@ describe("menagerie backup and restore", () => {
     }
     expect(await run("backup")).toContain("Nothing is new");
     expect(await run("restore", { dataDir: "/data" })).toMatch(/^exit 1.*never overwrites/s);
-    expect(await run("restore", { dataDir: "/new" })).toContain("starts at zxid 0x100000008");
+    expect(await run("restore", { dataDir: "/new", keepSessions: true })).toContain(
+      "starts at zxid 0x100000008",
+    );
     const restored = await (await startWithAdmin({ ...entries, dataDir: "/new" }, { disk })).client();
     for (const path of paths) expect(await restored.get(path)).toEqual(await zk.get(path));
     expect(await run("backup", { dataDir: "/new" })).toMatch(/^exit 0\nA full backup was needed/);

@@ -40,8 +40,8 @@ test.each([
 });
 
 test.each([
-  [{}, ["container", "lock", "ttl"], 1],
-  [{ endSessions: true }, ["container", "ttl"], 1001],
+  [{ keepSessions: true }, ["container", "lock", "ttl"], 1],
+  [{}, ["container", "ttl"], 1001],
 ])("a restore into a directory with %j leaves %j", async (flags, names, epoch) => {
   const { run, disk } = await backedUp();
   expect(await run("restore", { dataDir: "/new", ...flags })).toMatch(/^exit 0/);
@@ -65,10 +65,4 @@ test("Apache's command keeps the sessions", async () => {
   const { restore, snapshot, client } = await backedUp();
   await restore(snapshot);
   expect(await namesOf(await client())).toContain("lock");
-});
-
-test("a restore into a directory advises on its sessions only at a terminal", async () => {
-  const { run } = await backedUp();
-  expect(await run("restore", { dataDir: "/by-hand" }, "")).toContain("--end-sessions");
-  expect(await run("restore", { dataDir: "/by-script" })).not.toContain("--end-sessions");
 });

@@ -32,6 +32,8 @@ export function pod() {
     MENAGERIE_SERVER: "zk-0:2181",
     BOOTSTRAP_UNTIL: "",
     RESTORE_AT: "",
+    RESTORE_BRANCH: "",
+    RESTORE_SESSIONS: "end",
     RESTORE_ENDPOINT: "",
   };
   const run = (script: string, variables = {}) =>

@@ -168,20 +168,16 @@ test("the backups of an earlier release are not lost to a copy that is the first
   expect(await restored("zk1")).toEqual(dataOf(upgraded));
 });
 
-test("a copy succeeds an original that has been silent for a day, but not one that is only idle", async () => {
+test("a restore needs a branch even if the original has long been silent", async () => {
   const { archive, clock, copy, original, restored, take } = await originalAndCopy("zk1:2888", "zk4:2888");
   await take(copy);
-  // Each backup advances the clock by a second.
-  clock.nowMs += DAY_MS - 1001;
-  await take(copy.write(1));
+  clock.nowMs += 30 * DAY_MS;
+  expect((await take(copy.write(1))).warnings).toEqual([]);
   await expect(restored()).rejects.toMatchObject(DIVERGED);
-  clock.nowMs -= 999;
-  await take(copy.write(1));
-  await expect(restoreBackup(archive, { timeMs: clock.nowMs })).rejects.toMatchObject(DIVERGED);
-  expect(await restored()).toEqual(dataOf(copy));
-  expect((await restoreBackup(archive)).choice).toContain("from zk1:2888");
+  expect(await restored("zk1")).toEqual(dataOf(original));
+  expect((await restoreBackup(archive, undefined, { branch: "zk4" })).choice).toContain("from zk1:2888");
   await take(original);
-  await expect(restored()).rejects.toMatchObject(DIVERGED);
+  expect((await take(copy.write(1))).warnings).toEqual([expect.stringContaining("Another ensemble")]);
   expect((await take(original)).added).toEqual([]);
 });
 
@@ -283,13 +279,4 @@ test("an ensemble keeps its branch while its members are replaced one by one", a
   expect(await ids()).toEqual(["main"]);
   expect(await restored("zk3")).toEqual(await restored());
   await expect(restored("zk")).rejects.toThrow("has no branch zk");
-});
-
-test("a copy supersedes each of several ensembles that have ended before it", async () => {
-  const { clock, copy, restored, sourceOf, take } = await originalAndCopy("zk1:2888", "zk3:2888");
-  await take(sourceOf("zk2:2888").write(1));
-  await take(copy);
-  clock.nowMs += DAY_MS;
-  await take(copy.write(1));
-  expect(await restored()).toEqual(dataOf(copy));
 });

@@ -27,16 +27,15 @@ function full(series: string, day: number, servers?: string[], fields: Partial<P
 }
 
 describe("the branch to restore", () => {
-  const choose = (parts: Part[], wanted?: string) => chooseBranch(branchesOf(parts), wanted, true, "/b").id;
+  const choose = (parts: Part[], wanted?: string) => chooseBranch(branchesOf(parts), wanted, "/b").id;
   const successor = [full("3-a", 2, A, { branch: "new" }), full("4-a", 3, A, { branch: "new" })];
 
   test.each(["::1", "[::1]", "main"])("is found by %s, although its last source had no names", (wanted) => {
     expect(choose([full("1-a", 0, ["[::1]:1"]), full("2-a", 1), ...successor], wanted)).toBe("main");
   });
 
-  test("is a successor only if the other has ended before it, and no host is named", () => {
-    expect(choose([full("1-a", 1, A), ...successor])).toBe("new");
-    expect(() => choose([full("1-a", 2, A), ...successor])).toThrow("diverged");
+  test("must be named, even if the other has ended long before it", () => {
+    expect(() => choose([full("1-a", 1, A), ...successor])).toThrow("Choose one with --branch");
     expect(() => choose([full("1-a", 1, A), ...successor], "a")).toThrow("diverged");
   });
 });

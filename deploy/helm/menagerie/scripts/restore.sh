@@ -21,10 +21,10 @@ if [ "$seeds" = new ]; then
   umask 007
   touch /data/restoring
   sync /data
-  options=()
+  options=("--$RESTORE_SESSIONS-sessions")
   [ -z "${LOG_VOLUME:-}" ] || options+=(--data-log-dir "$LOG_VOLUME")
   [ -z "$RESTORE_AT" ] || options+=(--at "$RESTORE_AT")
-  [ -z "${RESTORE_END_SESSIONS:-}" ] || options+=(--end-sessions)
+  [ -z "$RESTORE_BRANCH" ] || options+=(--branch "$RESTORE_BRANCH")
   [ -z "$RESTORE_ENDPOINT" ] || options+=(--s3-endpoint "$RESTORE_ENDPOINT")
   [ ! -d /secrets/restore ] || options+=(--password-file /secrets/restore/password)
   menagerie restore "$RESTORE_FROM" --data-dir /data "${options[@]}"

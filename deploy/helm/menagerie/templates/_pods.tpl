@@ -52,9 +52,8 @@ env:
 {{- if .from }}
 - { name: RESTORE_FROM, value: {{ quote .from }} }
 - { name: RESTORE_AT, value: {{ .at | default "" | quote }} }
-{{- if .endSessions }}
-- { name: RESTORE_END_SESSIONS, value: "true" }
-{{- end }}
+- { name: RESTORE_BRANCH, value: {{ .branch | default "" | quote }} }
+- { name: RESTORE_SESSIONS, value: {{ eq (toString .endSessions) "false" | ternary "keep" "end" }} }
 - { name: RESTORE_ENDPOINT, value: {{ .endpoint | default "" | quote }} }
 {{- end }}
 {{- end }}

@@ -20,7 +20,6 @@ export interface BackupFlags extends ArchiveSettings, AdminFlags {
   readonly branch?: string;
   readonly at?: string;
   readonly keepSessions?: boolean;
-  readonly endSessions?: boolean;
   readonly dryRun?: boolean;
   readonly yes?: boolean;
 }

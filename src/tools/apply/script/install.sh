@@ -49,12 +49,10 @@ restore() {
   [ -z "$restore_branch" ] || set -- "$@" --branch "$restore_branch"
   # The outcome is part of the report, because all hosts must agree on it.
   sessions=
-  if [ "$restore_sessions" = end ]; then
-    set -- "$@" --end-sessions
-    sessions=" Its sessions end."
-  fi
+  [ "$restore_sessions" != end ] || sessions=" Its sessions end."
+  set -- "$@" "--$restore_sessions-sessions"
   report=$(in_service menagerie restore "${restore_from:-$backups}" "$@" 2>"$stage/.notes") || fail "$(cat "$stage/.notes")"
-  # A plain restore can choose among several branches by time, which could give this ensemble the data of another.
+  # On a host that still has 0.10.0, a plain restore can choose among several branches by time, which could give this ensemble the data of another.
   if [ -z "$restore_branch" ] && grep -q -e 'With --branch' "$stage/.notes"; then
     fail "The location has the backups of several ensembles. Choose one with --branch. $(cat "$stage/.notes")"
   fi

@@ -56,11 +56,10 @@ export default {
     "--recreate": prints("--recreate backup", "from the newest backup"),
     "--from": prints("--recreate backup --from /source", "restore /source", echoArguments),
     "--branch": prints("--recreate backup --branch zk9", "--branch zk9", echoArguments),
-    "--keep-sessions": prints("--recreate backup --keep-sessions", "--dry-run\n", (t) =>
-      appendFileSync(
-        `${t.dir}/bin/menagerie`,
-        'case $2 in --help) echo --end-sessions ;; *) echo "$@" ;; esac\n',
-      ),
+    "--keep-sessions": prints(
+      "--recreate backup --keep-sessions",
+      "--dry-run --keep-sessions",
+      echoArguments,
     ),
     "--print-origin": prints("--print-origin", "status of the other hosts"),
     "--skip": prints("--skip 1", "leaves no host"),

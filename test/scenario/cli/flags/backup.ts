@@ -119,9 +119,10 @@ export default {
       expect(await t.ok(`restore ${t.dir}/backups --dry-run --keep-sessions`)).not.toContain("delete /held");
     },
     async "--end-sessions"(t) {
-      expect(await t.ok(`restore ${await backedUp(t)} ${restored(t)} --end-sessions`)).toContain(
-        "zxid 0x3e9",
+      const { err } = await t.run(
+        `restore ${await backedUp(t)} ${restored(t)} --keep-sessions --end-sessions`,
       );
+      expect(err).toContain("cannot be used with");
     },
     async "--dry-run"(t) {
       const backups = await backedUp(t);
