@@ -17,6 +17,8 @@ export interface HistoryFiles {
   readonly copyBytesMax?: number;
   /** Is told how much memory the copies take. It may throw. */
   readonly claim?: Pick<MemoryClaim, "grow">;
+  /** Called for each piece of a log or snapshot that is replayed. It throws to end a query that nobody waits for. */
+  readonly checkWanted?: (() => void) | undefined;
   /** Called with the reason why a part of the index could not be saved. Results stay correct without it. */
   readonly onSaveFailed?: (error: DiskError) => void;
   /** Called with the size of each piece of a log that was read to build its index. */

@@ -39,8 +39,8 @@ export class HistoryReader {
   }
 
   /** Returns a reader of the same files whose copies of subtrees count towards `claim`. */
-  within(claim: MemoryClaim): HistoryReader {
-    return new HistoryReader({ ...this.#options, claim }, this.index);
+  within(claim: MemoryClaim, checkWanted?: () => void): HistoryReader {
+    return new HistoryReader({ ...this.#options, claim, checkWanted }, this.index);
   }
 
   /** Lists the files as they are now. `copyBytesMax` limits each subtree that is loaded from them. */

@@ -36,6 +36,14 @@ export function parentOf(path: string): string | undefined {
   return slash === 0 ? ROOT_PATH : path.slice(0, slash);
 }
 
+/** The most names in a path for the features that examine each of its ancestors. Ordinary requests have no such limit. */
+export const DEPTH_MAX = 1000;
+
+/** Whether a path has more than {@link DEPTH_MAX} names. */
+export function isTooDeep(path: string): boolean {
+  return path.length > 2 * DEPTH_MAX && path.split("/", DEPTH_MAX + 2).length > DEPTH_MAX + 1;
+}
+
 /** A path and its ancestors, up to the root. */
 export function pathAndAncestors(path: string): string[] {
   const paths: string[] = [];

@@ -7,6 +7,7 @@ import { ADDRESS_BYTES_MAX, NOTIFICATION_BYTES_MAX } from "../../src/protocol/el
 import { TTL_MS_MAX } from "../../src/protocol/ephemeral-owner.ts";
 import { OUTPUT_BYTES_MAX } from "../../src/protocol/flow-control.ts";
 import { FRAME_BYTES_MAX } from "../../src/protocol/frame.ts";
+import { DEPTH_MAX } from "../../src/protocol/path.ts";
 import { AUTHINFO_COUNT_MAX } from "../../src/protocol/quorum-stream.ts";
 import { EPOCH_MAX } from "../../src/protocol/zxid.ts";
 import { SAME_LINES_MAX } from "../../src/server/logging/flood-limit.ts";
@@ -23,6 +24,7 @@ const LIMITS = {
   CONNECTION_IDS_MAX,
   TTL_MS_MAX,
   EPOCH_MAX,
+  DEPTH_MAX,
   ADDRESS_BYTES_MAX,
   NOTIFICATION_BYTES_MAX,
   AUTHINFO_COUNT_MAX,

@@ -1,7 +1,7 @@
 // Plans and runs an import. The dashboard's pages use this file too, so it must not depend on Node.js.
 
 import { batches } from "../../base/batches.ts";
-import { parentOf, pathAndAncestors, validatePath } from "../../protocol/path.ts";
+import { DEPTH_MAX, isTooDeep, parentOf, pathAndAncestors, validatePath } from "../../protocol/path.ts";
 import { grantsMore, isMasked } from "../acl-entry.ts";
 import { listed, PostconditionError } from "../action-error.ts";
 import {
@@ -78,6 +78,10 @@ export async function planImport(
 ): Promise<ImportPlan> {
   const fault = validatePath(root);
   if (fault !== undefined) throw new ImportError(`"${root}" is not a valid target: ${fault}`);
+  if (isTooDeep(root))
+    throw new ImportError(
+      `the target has more than ${DEPTH_MAX} levels. Name a path that is nearer to the root`,
+    );
   if (file.unreadable)
     throw new ImportError(
       `the export lacks subtrees that its user could not read (${file.unreadable}). Export as a user who may read them, or remove "unreadable" from the file to import the rest`,

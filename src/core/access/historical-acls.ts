@@ -45,6 +45,8 @@ export interface AclChange {
  */
 export class LastAcls {
   readonly #byPath = new Map<string, AclChange[]>();
+  /** A reader looks up every ancestor of a change. For a deep one, hashing them all would take quadratic time. */
+  readonly #pathLengths = new Set<number>();
 
   /** Adds a change. They must come in the order of the log. */
   add(change: AclChange): void {
@@ -53,6 +55,7 @@ export class LastAcls {
     if (changes.at(-1)?.version === change.version - 1) changes.pop();
     changes.push(change);
     this.#byPath.set(change.path, changes);
+    this.#pathLengths.add(change.path.length);
   }
 
   /** Whether a change of this path has been added. */
@@ -71,6 +74,7 @@ export class LastAcls {
    * The last txn that permanently revoked a permission, or ZXID_NONE. What the path held up to then must stay hidden.
    */
   lockedAt(path: string, allows: (acl: readonly ACL[] | null) => boolean): Zxid {
+    if (!this.#pathLengths.has(path.length)) return ZXID_NONE;
     return this.#byPath.get(path)?.findLast(({ acl }) => !allows(acl))?.zxid ?? ZXID_NONE;
   }
 }

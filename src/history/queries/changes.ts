@@ -11,6 +11,7 @@ import { isBeyondIndex, keysOfPaths } from "../index/keys.ts";
 import type { Held, PartialTree } from "../replay/partial-tree.ts";
 import { beforeReach, gapAfter, replayAfter, timeOfZxid } from "../replay/reach.ts";
 import { heldFor, Replay } from "../replay/replay.ts";
+import { checkDepth } from "./depth-limit.ts";
 import { notAllowed, type QueryContext, znodeJson } from "./query-context.ts";
 
 /** Lists the changes in a scope, oldest first. It reports a gap in the log and continues at the next snapshot. */
@@ -104,7 +105,7 @@ export class ChangeList {
     try {
       await replay.skipTo(Math.min(from, replay.end) as Zxid);
       for await (const changes of replay.changes(this.#context.scope, replay.end))
-        yield* this.#visible(changes, replay.tree);
+        yield* await this.#visible(changes, replay.tree);
       return replay.end < this.#to ? gapAfter(replay.end) : undefined;
     } catch (error) {
       if (error instanceof HistoryUnavailableError) return error;
@@ -113,18 +114,23 @@ export class ChangeList {
   }
 
   /** A znode's ACL protects the names of its children, so all ancestors within the scope must be readable too. */
-  #visible(changes: readonly HistoricalChange[], tree: PartialTree): HistoricalChange[] {
-    const { access, scope } = this.#context;
+  async #visible(changes: readonly HistoricalChange[], tree: PartialTree): Promise<HistoricalChange[]> {
+    const { access, scope, turns } = this.#context;
     const hidden = new Set<string>();
     for (const { path, zxid, before, after } of changes) {
       if ([before, after].some((znode) => znode && !access.mayRead(path, znode.acl, zxid))) hidden.add(path);
     }
-    const visible = changes.filter(({ path, zxid }) => {
+    const visible: HistoricalChange[] = [];
+    for (const change of changes) {
+      const { path, zxid } = change;
+      checkDepth(path, scope.path);
       for (let at = path; !hidden.has(at) && access.mayRead(at, tree.aclOf(at), zxid); at = parentOf(at)!) {
-        if (at === scope.path) return true;
+        if (turns.isOver(at.length)) await turns.next();
+        if (at !== scope.path) continue;
+        visible.push(change);
+        break;
       }
-      return false;
-    });
+    }
     // Nobody may read the markers that raise a sequence counter, and few the rules. Neither is an application's data.
     const countOwn = (all: readonly HistoricalChange[]) =>
       all.filter(({ path }) => markedCounter(path) === undefined && !isRulePath(path)).length;

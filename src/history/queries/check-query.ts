@@ -1,6 +1,7 @@
 import type { HistoryQuery } from "../../protocol/history.ts";
 import { validatePath } from "../../protocol/path.ts";
 import { InvalidQueryError } from "../history-errors.ts";
+import { checkDepth } from "./depth-limit.ts";
 
 const PARAMETERS: Readonly<Record<HistoryQuery["queryType"], readonly string[]>> = {
   changes: ["path", "depth", "from", "to", "last", "dataBytesMax"],
@@ -32,6 +33,7 @@ export function checkQuery(provided: object): HistoryQuery {
   const problem = validatePath(path);
   if (problem !== undefined)
     throw new InvalidQueryError(`The path ${JSON.stringify(path)} is invalid: ${problem}`);
+  checkDepth(path, path);
   if (queryType === "diff" && from === undefined)
     throw new InvalidQueryError('diff needs "from": a zxid or a time');
   if (queryType === "undo" && (zxid === undefined ? from === undefined : (from ?? to) !== undefined)) {

@@ -6,6 +6,7 @@ import { zxidText } from "../../protocol/zxid.ts";
 import type { HistoricalZnode, Scope } from "../history-types.ts";
 import type { Archive } from "../replay/archive.ts";
 import type { HistoricalAccess } from "./historical-access.ts";
+import type { QueryTurns } from "./query-turns.ts";
 import type { TxnFocus } from "./txn-focus.ts";
 
 /** What is needed to run one query. */
@@ -16,8 +17,7 @@ export interface QueryContext {
   readonly focus?: TxnFocus | undefined;
   readonly access: HistoricalAccess;
   readonly dataBytesMax: number | undefined;
-  /** Lets other work run during a long computation. */
-  readonly nextTurn: () => Promise<void>;
+  readonly turns: QueryTurns;
 }
 
 /** The error for a viewer who may not read the queried znode. */

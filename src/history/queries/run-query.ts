@@ -16,6 +16,7 @@ import { checkQuery } from "./check-query.ts";
 import { HistoricalAccess } from "./historical-access.ts";
 import { changedByOthers, operationOf } from "./operation.ts";
 import type { QueryContext } from "./query-context.ts";
+import { QueryTurns } from "./query-turns.ts";
 import { differenceLines, stateLines } from "./states.ts";
 import { focusOn, type TxnFocus } from "./txn-focus.ts";
 import { undoLines } from "./undo.ts";
@@ -68,7 +69,7 @@ export async function* runQuery(provided: HistoryQuery, options: QueryOptions): 
     focus = changed && focusOn(scope, changed, changed.areSubtrees ? new Set() : shared);
   }
   const access = await HistoricalAccess.of(viewer, archive, scope, Math.min(from, to) as Zxid);
-  const context: QueryContext = { archive, scope, access, dataBytesMax, nextTurn };
+  const context: QueryContext = { archive, scope, access, dataBytesMax, turns: new QueryTurns(nextTurn) };
   if (queryType === "changes") yield* new ChangeList(context, findActor, to).lines(from, query.last);
   else {
     if (queryType === "state") yield* stateLines(context, to);

@@ -8,9 +8,8 @@ import type { HistoricalZnode } from "../history-types.ts";
 import type { PartialTree } from "../replay/partial-tree.ts";
 import { replayAt } from "../replay/reach.ts";
 import { heldFor } from "../replay/replay.ts";
+import { checkDepth } from "./depth-limit.ts";
 import { notAllowed, type QueryContext, redactedError, znodeJson } from "./query-context.ts";
-
-const ZNODES_PER_TURN = 500;
 
 /** One path at several points in time. */
 export interface Compared {
@@ -23,7 +22,7 @@ export interface Compared {
 
 /** Walks the scope at several points in time in lockstep, parents first. */
 export async function* walkZxids(context: QueryContext, zxids: readonly Zxid[]): AsyncGenerator<Compared> {
-  const { archive, scope, focus, access, nextTurn } = context;
+  const { archive, scope, focus, access, turns } = context;
   const held = focus?.held ?? heldFor(scope, true);
   const trees: PartialTree[] = [];
   for (const zxid of zxids) {
@@ -32,8 +31,9 @@ export async function* walkZxids(context: QueryContext, zxids: readonly Zxid[]):
   // The rules are in no list of children.
   const visits = focus?.visits ?? ((path: string) => path !== RULES_PATH);
   const pending = [scope];
-  for (let count = 1; pending.length > 0; count++) {
+  while (pending.length > 0) {
     const { path, depth } = pending.pop()!;
+    checkDepth(path, scope.path);
     const znodes = trees.map((tree) => tree.znode(path));
     const isDenied = znodes.some((znode, at) => znode && !access.mayRead(path, znode.acl, zxids[at]!));
     // The undo of one txn only passes through the ancestors, and does not load their data.
@@ -44,7 +44,7 @@ export async function* walkZxids(context: QueryContext, zxids: readonly Zxid[]):
     const names = isHidden || depth === 0 ? [] : [...new Set(trees.flatMap((tree) => tree.childNames(path)))];
     const wanted = names.filter((name) => visits(childOf(path, name)));
     for (const name of wanted.sort().reverse()) pending.push({ path: childOf(path, name), depth: depth - 1 });
-    if (count % ZNODES_PER_TURN === 0) await nextTurn();
+    if (turns.isOver(path.length)) await turns.next();
   }
 }
 

@@ -2,6 +2,7 @@ import { parentOf, QUOTA_PATH } from "../../protocol/path.ts";
 import { isInScope, type Scope } from "../history-types.ts";
 import type { Held } from "../replay/partial-tree.ts";
 import { heldFor } from "../replay/replay.ts";
+import { checkDepth } from "./depth-limit.ts";
 import { type Changed, isChangedBy } from "./operation.ts";
 
 /** The znodes that the undo of one operation has to look at, however large the tree is. */
@@ -21,6 +22,7 @@ export function focusOn(scope: Scope, changed: Changed, shared: ReadonlySet<stri
   const ancestors = new Set<string>();
   const tops = [scope.path, ...changed.paths].filter(isChanged);
   for (const path of tops) {
+    checkDepth(path, scope.path);
     for (let at: string | undefined = path; at !== undefined && !ancestors.has(at); at = parentOf(at))
       ancestors.add(at);
   }

@@ -149,6 +149,7 @@ export class Archive {
       const blocks = await Promise.all(group.map((segment) => keys && this.index.blocks(segment, keys)));
       for (const [number, segment] of group.entries()) {
         for await (const read of this.index.read(segment, blocks[number])) {
+          this.files.checkWanted?.();
           const records = read.filter(
             ({ zxid, bytes }) => zxid > passed && zxid <= end && (keys === undefined || hasKey(bytes, keys)),
           );

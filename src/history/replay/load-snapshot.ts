@@ -43,7 +43,7 @@ const STEP_BYTES = 300;
 
 /** Loads the znodes of a scope. Returns undefined if the snapshot is damaged, unfinished or gone. */
 export async function loadSnapshot(
-  { disk, directory, copyBytesMax, claim }: HistoryFiles,
+  { disk, directory, copyBytesMax, claim, checkWanted }: HistoryFiles,
   file: SnapshotName,
   held: Held,
 ): Promise<LoadedSubtree | undefined> {
@@ -86,7 +86,10 @@ export async function loadSnapshot(
         return (to) => to.node(path, ownData, aclId, ownStat);
       });
     },
-    encodedNodes: (bytes, start) => skipper.skip(bytes, start),
+    encodedNodes(bytes, start) {
+      checkWanted?.();
+      return skipper.skip(bytes, start);
+    },
     digest(digest) {
       end = digest;
     },

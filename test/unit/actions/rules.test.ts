@@ -13,6 +13,7 @@ import type { Client } from "../../../src/client/client.ts";
 import { CREATOR_ACL, parseAcl, READ_ACL } from "../../../src/client/index.ts";
 import type { WriteOp } from "../../../src/client/operations.ts";
 import type { ErrorName } from "../../../src/protocol/error-code.ts";
+import { ruleAuthoritiesOf } from "../../../src/protocol/rule-authorities.ts";
 import type { RuleStatus, RulesReport } from "../../../src/protocol/rules.ts";
 import { RULES_PATH, STORED_RULE_BYTES_MAX, STORED_RULES_MAX } from "../../../src/protocol/rules.ts";
 import { LOST, lose } from "../../support/clients/action-world.ts";
@@ -151,7 +152,11 @@ test("the members' counts are added up, with each client's latest request", () =
     { serverId: 1, rules: [stored(1, { count: 3, clients: [client("a", 1, 1), client("b", 2, 9)] })] },
     { serverId: 2, rules: [stored(1, { count: 4, clients: [client("b", 4, 5)] }), stored(2), local] },
   ];
-  expect(mergeReports(reports.map((report) => ({ ...report, expired: [], warnings: [] })))).toEqual([
+  expect(
+    mergeReports(
+      reports.map((report) => ({ ...report, expired: [], authorities: ruleAuthoritiesOf([]), warnings: [] })),
+    ),
+  ).toEqual([
     stored(1, { count: 7, clients: [client("b", 6, 9), client("a", 1, 1)] }),
     { ...local, serverId: 2 },
   ]);

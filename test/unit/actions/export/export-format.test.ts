@@ -55,13 +55,16 @@ describe("an export file", () => {
   };
   const text = exportLines({ ...content, znodes: content.znodes.toReversed() }).join("");
 
+  test("may have a byte order mark", () => {
+    expect(readExport(Buffer.from(`\ufeff${text}`), "f")).toEqual(content);
+  });
+
   test.each([
-    ["UTF-8 with a mark", Buffer.from(`\ufeff${text}`), false],
-    ["UTF-16LE", Buffer.from(text, "utf16le"), false],
-    ["UTF-16BE", Buffer.from(text, "utf16le").swap16(), false],
-    ["Windows-1252", Buffer.from(text, "latin1"), true],
-  ])("is read as %s", (_, bytes, isGuessed) => {
-    expect(readExport(bytes, "f")).toEqual({ ...content, isGuessed });
+    ["UTF-16LE", Buffer.from(text, "utf16le")],
+    ["UTF-16BE of ASCII text", Buffer.from("{}", "utf16le").swap16()],
+    ["Windows-1252", Buffer.from(text, "latin1")],
+  ])("is refused as %s", (_, bytes) => {
+    expect(() => readExport(bytes, "f")).toThrow(/^f is not UTF-8/);
   });
 
   test("is named in its errors", () => expect(() => readExport(Buffer.from("[]"), "f")).toThrow(/^f is not/));
@@ -110,7 +113,7 @@ test.each([
   { dataBase64: "-_8" },
 ])("a file keeps %j, and a root with special characters", (fields) => {
   const file = { root: '/a"\\é', unreadable: 2, znodes: [{ path: "", ...fields }] };
-  expect(readExport(Buffer.from(exportLines(file).join("")), "f")).toEqual({ ...file, isGuessed: false });
+  expect(readExport(Buffer.from(exportLines(file).join("")), "f")).toEqual(file);
 });
 
 test.each([

@@ -32,6 +32,13 @@ test("missing ancestors are created from the top", async () => {
   expect(writes.map(({ path }) => path)).toEqual(["/a/b", "/a/b/c", "/a/b/c/d"]);
 });
 
+test("a target of over 1,000 levels is rejected before any request", async () => {
+  const target = targetWith({});
+  await expect(plan(target, [{ path: "" }], { root: "/a".repeat(1001) })).rejects.toThrow("1000 levels");
+  expect(target.inspect).not.toHaveBeenCalled();
+  expect((await plan(target, [{ path: "" }], { root: "/a".repeat(1000) })).writes).toHaveLength(1000);
+});
+
 test.each([
   [{ data: "x" }, true],
   [{ dataBase64: "/w==" }, true],

@@ -99,3 +99,10 @@ test("another member learns the author of a write that has just happened", async
     ]),
   ).toEqual({ "0x1": expect.objectContaining({ addresses: ["10.0.0.1"] }) });
 });
+
+test("a query ends when its client has gone", async () => {
+  const { connection, lastLine } = await serving();
+  expect(await lastLine()).toEqual({ type: "end" });
+  connection.phase = "closed";
+  expect(await lastLine()).toMatchObject({ type: "error", message: "The client has gone" });
+});
