@@ -35,8 +35,7 @@ const changesIn = (plan: string): string[] =>
 /** Up to 0.9.0, the unit did not wait for the clock. That is the only difference, and it needs no restart. */
 const UNIT_UPDATE = [
   `${HOST} (server 1): update without a restart`,
-  "  zookeeper.service: - After=network-online.target",
-  "  zookeeper.service: + After=network-online.target time-sync.target",
+  expect.stringMatching(/^ {2}zookeeper.service: \+ ExecStartPre=.*time-sync.target/),
 ];
 
 /** The release's own command and host script write the files. The server runs in this process, and is never restarted. */
@@ -147,7 +146,7 @@ it("today's apply extends a revocation of 91945877 to an older copy's renewals",
   revoked.push(keyless, serialNumberOf(name));
   // Without its key, as 0.5.0 records it, a renewal is revoked as a precaution and listed in `learnt`.
   const issued = "certs/authority/issued";
-  writeFileSync(path(issued), read(issued).replace(new RegExp(`^(${name} ${keyless}) .*`, "m"), "$1"));
+  writeFileSync(path(issued), read(issued).replace(new RegExp(`^${name} ${keyless} .*\n`, "m"), ""));
   await today(...APPLY);
   expect(revokedSerialNumbers(read(`${HOST}/tls/crl.pem`))).toEqual(expect.arrayContaining(revoked));
   expect(new CaRegister(path("certs/authority")).learnt()).toContain(keyless);

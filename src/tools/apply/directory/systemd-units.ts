@@ -6,7 +6,7 @@ function unit(name: string, dependencies: readonly string[], service: readonly s
     "[Unit]",
     `Description=ZooKeeper ${name} (Menagerie)`,
     "Wants=network-online.target",
-    "After=network-online.target time-sync.target",
+    "After=network-online.target",
     "# Restarts never give up, because even a missing file or a busy port can be temporary.",
     "StartLimitIntervalSec=0",
     ...dependencies,
@@ -39,6 +39,10 @@ const DEFAULT_STOP_SECONDS = 45;
 /** A server ends at most 7 seconds after its shutdown timeout. */
 const STOP_MARGIN_SECONDS = 15;
 
+/** systemd has a job for the target while a service such as `chrony-wait` holds it back. It reads `$$` as `$`. */
+const AWAIT_CLOCK =
+  "while [ $$(cut -d. -f1 /proc/uptime) -lt 300 ] && systemctl list-jobs | grep -qF time-sync.target; do sleep 1; done";
+
 /** A server's unit. */
 export function serverUnit(paths?: HostPaths, shutdownTimeoutMs = 0): string {
   const stopSeconds = Math.ceil(shutdownTimeoutMs / 1000) + STOP_MARGIN_SECONDS;
@@ -54,6 +58,8 @@ export function serverUnit(paths?: HostPaths, shutdownTimeoutMs = 0): string {
       "TimeoutStartSec=infinity",
       ...(stopSeconds > DEFAULT_STOP_SECONDS ? [`TimeoutStopSec=${stopSeconds}`] : []),
       "User=zookeeper",
+      "# Waits for a synchronised clock until five minutes after the boot. After=time-sync.target could wait for ever.",
+      `ExecStartPre=-/bin/sh -c '${AWAIT_CLOCK}'`,
       "# The directory has zoo.cfg, and may have java.env and zookeeper-env.sh.",
       `ExecStart=/opt/menagerie/bin/zkServer --config ${quoted(configDir)} start-foreground`,
       "# A private /tmp would be deleted at every stop, with any data in it.",
@@ -80,7 +86,7 @@ function protection({ configDir, dataDir, dataLogDir = dataDir, backupTo }: Host
 export function formerUnitLines({ configDir, dataDir, backupTo }: HostPaths): string[] {
   return [
     `ExecStart=/opt/menagerie/bin/zkServer start-foreground ${configDir}/zoo.cfg`,
-    "After=network-online.target",
+    "After=network-online.target time-sync.target",
     "RestartPreventExitStatus=2",
     "PrivateTmp=true",
     "ProtectHome=read-only",

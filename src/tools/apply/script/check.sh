@@ -19,8 +19,8 @@ essence() {
   [ -f "$1" ] || return 0
   case $1 in
     *zoo.cfg) grep -avE "$membership|^[[:space:]]*(#|$)" "$1" | sort -s -t = -k 1,1 | cksum ;;
-    # The order of units matters only at a boot, when systemd reads them again.
-    *.service) grep -avE '^[[:space:]]*(#|$|After=)' "$1" | cksum ;;
+    # The order of units and the wait for the clock matter only at a boot, when systemd reads them again.
+    *.service) grep -avE '^[[:space:]]*(#|$|After=|ExecStartPre=.*time-sync[.]target)' "$1" | cksum ;;
     *) cksum <"$1" ;;
   esac
 }
