@@ -7,6 +7,9 @@ import type { Option, OptionSection, ValuesOf } from "./option.ts";
 import type { FileSettings, Setting } from "./settings.ts";
 import { commentWarning, hasComment, locationWarning, pathWarning } from "./value-warnings.ts";
 
+/** Some values take a time to parse that grows with the square of their length. */
+const VALUE_LENGTH_MAX = 65_536;
+
 /** Reads options from the raw settings. It collects all errors and warnings, so that an operator sees them at once. */
 export class OptionReader {
   readonly problems: ConfigProblem[] = [];
@@ -35,6 +38,14 @@ export class OptionReader {
   read<T>(option: Option<T>): T {
     const written = this.find(option);
     if (written === undefined) return option.default;
+    if (written.value.length > VALUE_LENGTH_MAX) {
+      this.reject(
+        { ...written, value: `${written.value.slice(0, 20)}…` },
+        `has more than ${VALUE_LENGTH_MAX} characters`,
+        { isSecret: option.type.isSecret },
+      );
+      return option.default;
+    }
     const setting = unquoted(option, written);
     this.#warnOfMissingFeature(option, setting);
     const isFromFile = setting.origin.kind !== "flag";

@@ -24,6 +24,9 @@ export interface MemberLine {
   readonly value: string;
 }
 
+/** Several checks compare all pairs of members. */
+const LINES_MAX = 1000;
+
 type Group = Hierarchy["groups"][number];
 type Weight = Hierarchy["weights"][number];
 
@@ -41,7 +44,14 @@ export function buildMembership<Line extends MemberLine>(
   const groups: Group[] = [];
   const weights: Weight[] = [];
   const keys = new Map<string, string>();
-  for (const line of lines) {
+  if (lines.length > LINES_MAX)
+    reject(
+      lines[LINES_MAX]!,
+      new MembershipError(
+        `an ensemble may have at most ${LINES_MAX} lines for its servers, groups and weights`,
+      ),
+    );
+  for (const line of lines.slice(0, LINES_MAX)) {
     try {
       const id = parseId(line.key.slice(line.key.indexOf(".") + 1));
       rejectDuplicate(keys, line.key, id);
