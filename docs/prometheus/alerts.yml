@@ -11,6 +11,14 @@ groups:
           condition: ensemble-halted
           summary: Server {{ $labels.server }} has halted {{ $labels.instance }} to protect data
           description: A voter holds committed txns that the others lack, so no member serves. Delete no files. Compare the members with menagerie recover, and keep the lineage that loses least. To serve meanwhile without the missing txns, stop the server that causes the halt. See docs/guides/recovery.md.
+      - alert: MenagerieWaitsForVoter
+        expr: menagerie_safety_state{state="waiting"} == 1
+        labels:
+          severity: critical
+        annotations:
+          condition: ensemble-waits
+          summary: "{{ $labels.instance }} waits for server {{ $labels.server }} to protect data"
+          description: The absent voter may have the only copy of acknowledged writes, so no member serves. Delete no files. Start the absent server with its data, or with an empty directory if that data is lost for good. If it cannot run at all, use menagerie recover with --keep and --without. See docs/guides/recovery.md.
       - alert: MenagerieServerStaysOut
         expr: menagerie_safety_state{state="staying-out"} == 1
         labels:
@@ -170,7 +178,7 @@ groups:
         annotations:
           condition: rules-not-enforced
           summary: "{{ $labels.instance }}: The ensemble has rules, and an Apache member."
-          description: A client evades limits, blocks and restrictions by connecting to that member. Upgrade or migrate the member, or keep clients away from it.
+          description: A client evades limits, blocks and restrictions by connecting to that member. Migrate the member, or keep clients away from it.
       - alert: MenagerieRuleDamaged
         expr: rule_damaged_count > 0
         labels:
@@ -454,7 +462,7 @@ groups:
           summary: "{{ $labels.instance }}: A hole has arisen in the scheduled backups in the last 24 hours, other than by a restore."
           description: No point in time within the hole can be restored. The log of the backup's source did not reach the previous backup, or that is damaged. menagerie backup list shows the period. Keep logs for longer than backup.interval, for example with history.keep. The warning ends by itself.
       - alert: MenagerieDiskNearlyFull
-        expr: (menagerie_disk_free_bytes + menagerie_disk_reclaimable_bytes or menagerie_disk_free_bytes) < clamp_max(menagerie_disk_size_bytes / 5, 10 * 2 ^ 30) or menagerie_disk_free_bytes + menagerie_disk_reclaimable_bytes < menagerie_disk_needed_bytes
+        expr: (menagerie_disk_free_bytes + menagerie_disk_reclaimable_bytes) < clamp_max(menagerie_disk_size_bytes / 5, 10 * 2 ^ 30) or menagerie_disk_free_bytes + menagerie_disk_reclaimable_bytes < menagerie_disk_needed_bytes
         for: 1m
         labels:
           severity: warning

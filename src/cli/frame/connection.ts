@@ -1,4 +1,4 @@
-import { decodeText } from "../../base/decode-text.ts";
+import { decodeText, isMisread, SAVE_AS_UTF8 } from "../../base/decode-text.ts";
 import { shownValueOf } from "../../base/shown-path.ts";
 import { dialOptions } from "../../client/connect.ts";
 import type { ConnectOptions, TlsOptions } from "../../client/options.ts";
@@ -84,9 +84,13 @@ export function credentialsOf({ auth = [], authFile }: ConnectionFlags, variable
   const direct = hasFlag ? auth : variables.MENAGERIE_AUTH ? [variables.MENAGERIE_AUTH] : [];
   if (direct.some((each) => !each.includes(":")))
     throw new CliError("Write --auth and MENAGERIE_AUTH like USER:PASSWORD");
+  if (direct.some((each) => isMisread(each))) throw new CliError("MENAGERIE_AUTH is not UTF-8");
   const file = hasFlag ? authFile : variables.MENAGERIE_AUTH_FILE;
   if (!file) return [...direct];
-  const [line = ""] = decodeText(readFile(file, "--auth-file")).split(/\r\n|\r|\n/, 1);
+  const bytes = readFile(file, "--auth-file");
+  const [line = ""] = decodeText(bytes).split(/\r\n|\r|\n/, 1);
+  if (isMisread(line, bytes))
+    throw new CliError(`${file} is not UTF-8. ${SAVE_AS_UTF8}`, CliExit.badConfiguration);
   if (!line.includes(":"))
     throw new CliError(`The first line of ${file} must be USER:PASSWORD`, CliExit.badConfiguration);
   return [...direct, line];

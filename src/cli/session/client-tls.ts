@@ -1,4 +1,4 @@
-import { decodeText } from "../../base/decode-text.ts";
+import { decodeText, isMisread } from "../../base/decode-text.ts";
 import type { TlsOptions } from "../../client/options.ts";
 import { NAMED_CONTENTS } from "../../transport/dialling/dial-options.ts";
 import { negotiationOf } from "../../transport/tls/negotiation.ts";
@@ -70,6 +70,8 @@ function storeOf(
     );
   const bytes = fileOf(provided, `${name}.location`)!;
   const passwordFile = fileOf(provided, `${name}.passwordPath`);
+  if (passwordFile && isMisread(decodeText(passwordFile), passwordFile))
+    throw provided.wrong(`${name}.passwordPath`, "a file that is saved as UTF-8");
   return {
     file,
     bytes,

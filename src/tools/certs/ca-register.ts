@@ -46,9 +46,13 @@ export class CaRegister {
     this.#addLines(ISSUED_FILE, lines);
   }
 
-  /** Records certificates with their keys. */
+  /** Records certificates with their keys. During an upgrade, the `apply` of 0.10.0 looks for the line without the key. */
   record(name: string, ...certificates: X509Certificate[]): void {
-    this.addIssued(certificates.map((each) => issuedLine(name, each.serialNumber, keyIdOf(each))));
+    for (const each of certificates)
+      this.addIssued([
+        issuedLine(name, each.serialNumber),
+        issuedLine(name, each.serialNumber, keyIdOf(each)),
+      ]);
   }
 
   /** All certificates that a name has had, even if its folder has been deleted. */

@@ -130,7 +130,6 @@ export async function tlsMaterialOf(
     ...expiryWarnings(contents, nowMs),
     ...anchorWarnings(contents, nowMs),
     ...cutOffWarnings(files),
-    ...leadWarnings(files),
     ...skippedListWarnings(files),
   ];
   const negotiation = negotiationOf(settings, prefix, (warning) => warnings.push(warning));
@@ -217,21 +216,6 @@ function cutOffWarnings({ keyStore, trustStore, crlFile }: TlsFiles): string[] {
     if (!text || !hasUnfinishedBlock(text)) return [];
     return [`${store.name} is cut off: a block without its END line is ignored. Copy the file again`];
   });
-}
-
-/** Java uses a block with text before BEGIN, and OpenSSL skips it, so an operator may think that it is disabled. */
-function leadWarnings({ keyStore, trustStore, crlFile }: TlsFiles): string[] {
-  const warnings = [keyStore, trustStore, crlFile].flatMap((store) => {
-    const text = (store && pemText(store.bytes)) ?? "";
-    return blockStarts(text)
-      .filter(({ lead }) => lead.trim() !== "")
-      .map(
-        ({ at }) =>
-          `${store!.name} line ${lineCount(text.slice(0, at))} has text before BEGIN, and that block is still used. ` +
-          "To disable it, delete it or put # before its lines",
-      );
-  });
-  return [...new Set(warnings)];
 }
 
 /** An older list of the same CA may remain, and then nothing else would show that revocations have been lost. */

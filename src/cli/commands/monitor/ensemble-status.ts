@@ -1,4 +1,3 @@
-import { formatTable } from "../../../base/table.ts";
 import type { ConnectOptions } from "../../../client/options.ts";
 import { EnsembleMonitor } from "../../../monitor/ensemble-monitor.ts";
 import type { LocatedMember, OtherMembers } from "../../../monitor/find-members.ts";
@@ -10,6 +9,7 @@ import { memberAt } from "../../../monitor/remote-member.ts";
 import { roundTripText } from "../../../monitor/round-trip-text.ts";
 import type { HealthFinding, MemberStatus, Overview } from "../../../monitor/types.ts";
 import { printable } from "../../../tools/printable.ts";
+import { formatTable } from "../../../tools/table.ts";
 import { CliExit } from "../../frame/cli-error.ts";
 import { connectOptionsOf, serverOf } from "../../frame/connection.ts";
 import type { Invocation } from "../../frame/definition.ts";

@@ -9,13 +9,13 @@ import {
   suggestRules,
 } from "../../../actions/rules.ts";
 import { wallMs } from "../../../base/real-time.ts";
-import { formatTable } from "../../../base/table.ts";
 import { counted, shellWord } from "../../../base/text.ts";
 import { isNamed } from "../../../core/access/rules/client-access.ts";
 import { parseRule, RuleError } from "../../../core/access/rules/rule.ts";
 import { authoritiesText } from "../../../protocol/rule-authorities.ts";
 import type { RuleStatus, RulesReport } from "../../../protocol/rules.ts";
 import { printable } from "../../../tools/printable.ts";
+import { formatTable } from "../../../tools/table.ts";
 import { CliError, CliExit } from "../../frame/cli-error.ts";
 import type { Invocation } from "../../frame/definition.ts";
 import type { SessionFlags } from "../../frame/flags.ts";

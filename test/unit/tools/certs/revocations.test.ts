@@ -55,7 +55,7 @@ async function revokedElsewhere() {
 /** Leaves the records as 0.5.0 writes them. */
 function forgetKeys(site: FakeSite, copy: string): void {
   const issued = site.path(`${copy}/certs/authority/issued`);
-  writeFileSync(issued, readFileSync(issued, "utf8").replace(/^(.* .*) .*$/gm, "$1"));
+  writeFileSync(issued, readFileSync(issued, "utf8").replace(/^.* .* .*\n/gm, ""));
 }
 
 test("a renewal whose key is not recorded is revoked although the copy knows the revocation already", async () => {

@@ -7,6 +7,7 @@ import { RuleSet } from "../../../../../src/core/access/rules/rule-set.ts";
 import { SubtreeIndex } from "../../../../../src/core/access/rules/subtree-index.ts";
 import { parseLimitRules } from "../../../../../src/core/pipeline/fairness/limit-rules.ts";
 import { isInSubtree } from "../../../../../src/core/tree/subtree-counter.ts";
+import { ruleAuthoritiesOf } from "../../../../../src/protocol/rule-authorities.ts";
 import { NO_SESSION } from "../../../../../src/protocol/session-id.ts";
 import { named } from "../../../../support/core/rule-fixture.ts";
 
@@ -108,6 +109,7 @@ it("the members' counts are added up by client", () => {
     return {
       serverId,
       expired: [],
+      authorities: ruleAuthoritiesOf([]),
       warnings: [],
       rules: [{ id: "1", znode: "z", rule: "", count, clients: [client] }],
     };
