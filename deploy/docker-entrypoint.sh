@@ -42,6 +42,15 @@ settings_in() {
   done
 }
 
+# Any client can make itself the administrator of an open "/", and could then download or replace all data.
+backup_settings() {
+  local key chosen="$ZOO_CFG_EXTRA $JVMFLAGS $SERVER_JVMFLAGS"
+  if [[ $chosen =~ super(Digest|User)[^\ =]*=[^\ ] ]]; then return; fi
+  for key in admin.snapshot.enabled admin.restore.enabled; do
+    [[ $chosen = *"$key="* ]] || echo "$key=false"
+  done
+}
+
 configuration() {
   echo "dataDir=$ZOO_DATA_DIR"
   echo "dataLogDir=$ZOO_DATA_LOG_DIR"
@@ -53,6 +62,7 @@ configuration() {
   setting maxClientCnxns ZOO_MAX_CLIENT_CNXNS 60
   setting standaloneEnabled ZOO_STANDALONE_ENABLED true
   setting admin.enableServer ZOO_ADMINSERVER_ENABLED true
+  backup_settings
   [ -n "$ZOO_MEMBER_SEEDS" ] || : "${ZOO_SERVERS:=server.1=localhost:2888:3888;2181}"
   local pair variable
   for pair in seeds:SEEDS address:ADDRESS id:ID role:ROLE bootstrapUntil:BOOTSTRAP_UNTIL authFile:AUTH_FILE \

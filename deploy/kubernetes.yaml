@@ -3,7 +3,8 @@
 # - Each pod needs its own node. Remove `affinity` to try the manifest on a smaller cluster.
 # - The NetworkPolicy opens port 2181 to everyone, and ports 2888 and 3888 to the members. Add a rule for a metrics
 #   port.
-# - To open the dashboard, run `kubectl port-forward zookeeper-1 8080`.
+# - To open the dashboard, run `kubectl port-forward zookeeper-1 8080`. Znodes, history and backups need the login that
+#   `menagerie init-admin USER` creates.
 # - `kubectl scale` does not change the membership. For five servers, change both `replicas` and `ZOO_SERVERS` before
 #   the first start.
 # - A change to the pod template restarts no pod. Delete the pods one at a time, each while the other two are ready.
@@ -107,7 +108,10 @@ spec:
             - { name: ZOO_AUTOPURGE_PURGEINTERVAL, value: "1" }
             - { name: ZOO_4LW_COMMANDS_WHITELIST, value: "srvr,ruok,mntr" }
             # A pod's own name may not resolve yet when it starts. Reach the AdminServer with kubectl port-forward.
-            - { name: ZOO_CFG_EXTRA, value: "quorumListenOnAllIPs=true admin.serverAddress=127.0.0.1" }
+            - name: ZOO_CFG_EXTRA
+              value: >-
+                quorumListenOnAllIPs=true admin.serverAddress=127.0.0.1 admin.snapshot.enabled=true
+                admin.restore.enabled=true history.keep=7d,2GiB
           ports:
             - { name: client, containerPort: 2181 }
             - { name: quorum, containerPort: 2888 }

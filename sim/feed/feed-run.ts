@@ -96,7 +96,7 @@ export async function runFeed(seed: number, faultsMs = 15_000): Promise<FeedRun>
 function setUp(seed: number) {
   const clock = new VirtualClock();
   const nowMs = (): number => clock.now().elapsedMs;
-  const shape = { ...shapeOf(seed, 3), settings: [] };
+  const shape = { ...shapeOf(seed, 3), settings: ["history.admitAllClients=true"] };
   const membership = membershipTextOf(shape);
   const servers = [...shape.voters, ...shape.observers];
   const trace = new Trace(nowMs);

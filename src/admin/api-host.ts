@@ -13,8 +13,12 @@ export interface OpenFeed {
 }
 
 /** Access to this server's data for the callers of its HTTP API. */
-export interface ApiAccess extends Pick<LocalAccess, "requestBytesMax" | "rejection" | "connect"> {
-  /** `admin.httpApi`. With `auto`, a write needs a caller on this machine or a verified identity. */
+export interface ApiAccess
+  extends Pick<
+    LocalAccess,
+    "requestBytesMax" | "trustsLocalCallers" | "admitsAnonymousReads" | "rejection" | "connect"
+  > {
+  /** `admin.httpApi`. Only with `on` may every caller write without a verified login. */
   readonly mode: "auto" | "on" | "readOnly" | "off";
   /** `admin.httpApiOrigins` */
   readonly allowedOrigins: readonly string[];
@@ -28,6 +32,8 @@ export interface ApiAccess extends Pick<LocalAccess, "requestBytesMax" | "reject
   isServing(): boolean;
   /** Resolves when the server is not holding its clients for a new leader, which is usually at once. */
   afterElection(): Promise<void>;
+  /** Whether a session on a connection from {@link connect} is an administrator's. */
+  isAdministrator(session: string): boolean;
   /** Reads a session without renewing it. Undefined if it has ended or the password is wrong. */
   sessionState(
     id: SessionId,

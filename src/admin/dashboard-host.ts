@@ -55,6 +55,10 @@ export interface LocalAccess {
   readonly requestBytesMax: number;
   /** `admin.dashboardHosts` */
   readonly allowedHosts: readonly string[];
+  /** `admin.trustLocalCallers`. No check of headers can recognise every proxy, so otherwise no caller is local. */
+  readonly trustsLocalCallers: boolean;
+  /** Whether the operator has chosen to let every caller read znodes without a verified login. */
+  readonly admitsAnonymousReads: boolean;
   /** Why the client ports would not admit this caller, as a sentence to show; undefined if they would. */
   rejection(caller: HttpCaller): string | undefined;
   /**

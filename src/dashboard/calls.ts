@@ -185,7 +185,7 @@ export const CALLS: { readonly [Name in keyof Responses]: (call: PageCall) => Pr
     if (result === undefined)
       throw new CallRejectedError(
         "NOAUTH",
-        "Sign in as a user who has all permissions on /. From another machine, world:anyone is not enough.",
+        "Sign in as a user who has all permissions on /. world:anyone counts only with admin.trustLocalCallers, for a local browser.",
       );
     if (result.outcome === "rejected" || result.outcome === "failed")
       throw new CallRejectedError("NOTTRANSFERRED", `The transfer did not succeed: ${result.message}.`);

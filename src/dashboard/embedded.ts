@@ -32,6 +32,8 @@ function siteOf(host: DashboardHost): DashboardSite {
     allowedHosts: async () => [...host.allowedHosts, ...(await locations()).map((location) => location.host)],
     callerOf(request) {
       const caller = host.callerOf(request);
+      const hasCertificate = caller.encryption?.certificate !== undefined;
+      const isLocal = host.trustsLocalCallers && isLocalBrowser(request);
       return {
         address: caller.address,
         key: JSON.stringify([
@@ -39,12 +41,13 @@ function siteOf(host: DashboardHost): DashboardSite {
           caller.encryption !== undefined,
           caller.encryption?.certificate,
         ]),
-        hasCertificate: caller.encryption?.certificate !== undefined,
+        hasCertificate,
+        isLocal,
+        needsLogin: !(hasCertificate || isLocal || host.admitsAnonymousReads),
         rejection: host.rejection(caller),
         transferLeadership: (client, successor) =>
-          host.transferLeadership(caller, String(client.session?.id), successor, isLocalBrowser(request)),
-        endSession: (client, target) =>
-          host.endSession(caller, String(client.session?.id), target, isLocalBrowser(request)),
+          host.transferLeadership(caller, String(client.session?.id), successor, isLocal),
+        endSession: (client, target) => host.endSession(caller, String(client.session?.id), target, isLocal),
         connect: (options) =>
           localClient(() => host.connect(caller), { ...options, requestBytesMax: host.requestBytesMax }),
       };

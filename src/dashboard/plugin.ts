@@ -1,6 +1,6 @@
 import { Readable } from "node:stream";
 import type { FastifyInstance, FastifyRequest, RouteShorthandOptions } from "fastify";
-import { isLocalBrowser, SECURITY_HEADERS } from "../admin/http/request-origin.ts";
+import { SECURITY_HEADERS } from "../admin/http/request-origin.ts";
 import type { Client } from "../client/index.ts";
 import { CALLS, OPEN_CALLS, STREAMS } from "./calls.ts";
 import { CallRejectedError, failureOf } from "./failure.ts";
@@ -11,6 +11,10 @@ import { addPageRoutes } from "./page-routes.ts";
 import { createServices, type PageCall, type Services } from "./services.ts";
 import { type Failure, TOKEN_HEADER } from "./shared/api.ts";
 import type { DashboardSite } from "./site.ts";
+
+const NEEDS_LOGIN =
+  "Sign in to see znodes. If there is no user yet, create one with `menagerie init-admin USER`. To let every " +
+  "visitor read what the ACLs allow, set admin.httpApi=readOnly.";
 
 /** The dashboard as a fastify plugin: its static files, and one `POST /api/NAME` for each call. */
 export async function dashboard(
@@ -84,12 +88,13 @@ function callOf(name: string, request: FastifyRequest, services: Services): Page
     caller,
     token,
     operator: visitors.signedIn(caller, token)?.operator ?? null,
-    isLocal: isLocalBrowser(request.raw),
+    isLocal: caller.isLocal,
     validate: (table) => table.read((request.body ?? {}) as never, name),
     async client() {
       checkAdmitted();
       const visit = visitors.signedIn(caller, token);
       if (visit === undefined && !OPEN_CALLS.has(name)) throw signInFirst();
+      if (visit === undefined && caller.needsLogin) throw new CallRejectedError("AUTHFAILED", NEEDS_LOGIN);
       return connected((visit ?? visitors.anonymous(caller)).client);
     },
   };

@@ -14,7 +14,7 @@ const NOT_ENDED: Readonly<
 > = {
   denied: [
     "NOAUTH",
-    "Sign in as a user who has all permissions on /. From another machine, world:anyone is not enough.",
+    "Sign in as a user who has all permissions on /. world:anyone counts only with admin.trustLocalCallers, for a local browser.",
   ],
   unknown: [
     "NOSESSION",

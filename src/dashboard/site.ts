@@ -14,6 +14,10 @@ export interface Caller {
   readonly key: string;
   /** Whether the browser itself has presented a certificate that the server has verified. */
   readonly hasCertificate: boolean;
+  /** Whether the browser counts as being on the dashboard's machine, so that it can edit without a password. */
+  readonly isLocal: boolean;
+  /** Whether the caller gets no znodes until it has signed in. */
+  readonly needsLogin: boolean;
   /** Why this caller may not read the tree at all. */
   readonly rejection: string | undefined;
   /** Creates a client that connects in the background. */

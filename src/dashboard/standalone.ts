@@ -1,5 +1,6 @@
 import { createFastify } from "../admin/http/create-fastify.ts";
 import { ADMIN_LIMITS_DEFAULT } from "../admin/http/limits.ts";
+import { isLocalBrowser } from "../admin/http/request-origin.ts";
 import { valuePreviewOf } from "../admin/value-preview.ts";
 import type { Client } from "../client/index.ts";
 import { type ConnectOptions, connectLazily } from "../client/index.ts";
@@ -72,6 +73,8 @@ async function siteOf(options: StandaloneOptions): Promise<DashboardSite> {
       // The servers see this machine, whoever the visitor is.
       key: "",
       hasCertificate: false,
+      isLocal: isLocalBrowser(request),
+      needsLogin: false,
       rejection: undefined,
       connect: (own) => connectLazily(connectString(), { ...options.client, ...own }),
     }),

@@ -33,8 +33,12 @@ export const ROUTES: readonly (readonly [HTTPMethods, string, (call: ApiCall) =>
   ["GET", "/v1/openapi.json", async () => OPEN_API],
 ];
 
-/** The scheme `digest` is missing here, because it accepts any made-up password. */
+/** The scheme `digest` is missing here, because it accepts any made-up password. The ACL of `/` verifies an administrator's. */
 const VERIFIED_SCHEMES = ["sasl", "x509", "super"];
+const NEEDS_LOGIN =
+  "Znodes over HTTP need a SASL login, a certificate or an administrator, as with curl -u USER:PASSWORD. " +
+  "`menagerie init-admin USER` creates the first. To rely on ACLs alone, set admin.httpApi=readOnly for reads, or " +
+  "admin.httpApi=on for writes too.";
 const CONDITION_HEADERS = ["If-Match", "If-None-Match", "If-Unmodified-Since"];
 
 /** The HTTP API below `/v1` of the AdminServer (docs/reference/http-api.md). */
@@ -48,7 +52,8 @@ export const apiPlugin: ApiPlugin = async (app, { host }) => {
     admit(request, reply.headers(SECURITY_HEADERS), host);
     if (request.method === "OPTIONS") return reply.code(204).send();
     if (request.is404) throw noRoute(request);
-    if (request.method !== "GET") await admitWrite(request, host, sessions);
+    if (request.method !== "GET") await admitWrite(request, host);
+    if (needsLogin(request, host)) await requireLogin(request, host, sessions);
     return undefined;
   });
   app.removeAllContentTypeParsers();
@@ -85,7 +90,7 @@ function admit(request: FastifyRequest, reply: FastifyReply, host: ApiHost): voi
   if (rejection !== undefined) throw new ApiError(403, "NOTADMITTED", rejection);
 }
 
-async function admitWrite(request: FastifyRequest, host: ApiHost, sessions: SharedSessions): Promise<void> {
+async function admitWrite(request: FastifyRequest, host: ApiHost): Promise<void> {
   if (host.mode === "readOnly")
     throw new ApiError(403, "READONLY", "The HTTP API is read-only. See admin.httpApi.");
   if (request.method === "POST" && Object.keys(request.query as object).length > 0)
@@ -97,12 +102,23 @@ async function admitWrite(request: FastifyRequest, host: ApiHost, sessions: Shar
       `${condition} is not supported. Give a "version", or use POST to create only a missing znode.`,
     );
   await checkServing(host);
-  if (host.mode === "on" || isLocal(request.raw)) return;
-  const identities = await sessions.use(senderOf(request, host), async (login) => login.identities);
-  if (identities.some(({ scheme }) => VERIFIED_SCHEMES.includes(scheme))) return;
-  const message =
-    "A write from another machine needs a SASL login, a certificate or the super user. Set admin.httpApi=on to rely on ACLs alone.";
-  throw new ApiError(403, "UNPROVEN", message);
+}
+
+/** A firewall may open the admin port to probes and monitoring, which cannot reach the client port. */
+function needsLogin({ method, raw, routeOptions }: FastifyRequest, host: ApiHost): boolean {
+  if (host.mode === "on" || (host.trustsLocalCallers && isLocal(raw))) return false;
+  return method !== "GET" || !(host.admitsAnonymousReads || routeOptions.url === "/v1/openapi.json");
+}
+
+async function requireLogin(request: FastifyRequest, host: ApiHost, sessions: SharedSessions): Promise<void> {
+  await checkServing(host);
+  const isVerified = await sessions.use(
+    senderOf(request, host),
+    async ({ client, identities }) =>
+      identities.some(({ scheme }) => VERIFIED_SCHEMES.includes(scheme)) ||
+      host.isAdministrator(String(client.session?.id)),
+  );
+  if (!isVerified) throw new ApiError(403, "UNPROVEN", NEEDS_LOGIN);
 }
 
 async function checkServing(host: ApiHost): Promise<void> {

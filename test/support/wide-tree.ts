@@ -44,6 +44,7 @@ export function wideTree(width: number): () => WideTree {
     const adminPort = await freePort();
     const config = {
       "admin.enableServer": "true",
+      "admin.trustLocalCallers": "true",
       "admin.serverAddress": "127.0.0.1",
       "admin.serverPort": adminPort,
       "admin.admitAllCallers": "true",

@@ -77,6 +77,12 @@ export function ChangeRuleDialog(props: { change: "Enforce" | "Remove"; rule: Ru
       {change === "Enforce" && rule.count > 0 && (
         <Notice tone="warn">{`It has matched ${plural(rule.count, "request")} so far. Such requests will be delayed or rejected.`}</Notice>
       )}
+      {change === "Remove" && !rule.reportOnly && rule.rule.includes(" read=") && (
+        <Notice tone="warn">
+          It also hides the history of its subtree, including deleted znodes. With history.admitAllClients,
+          removing it shows those earlier values to every client that their ACLs admit.
+        </Notice>
+      )}
     </Dialog>
   );
 }

@@ -51,6 +51,8 @@ config:
   syncLimit: 5
   autopurge.snapRetainCount: 3
   autopurge.purgeInterval: 1
+  # Keeps history and undo through a rolling restart. The size must fit into the volumes beside the data.
+  history.keep: 7d,2GiB
   answerOversizeRequests: true
   4lw.commands.whitelist: srvr,ruok
 
@@ -87,7 +89,7 @@ tls:
 
 # An upgrade cannot change these values.
 persistence:
-  # At least 1 GB plus five times the data. History uses what is left, and is shortened when the volume is nearly full.
+  # At least 1 GB plus five times the data. History uses up to history.keep, and less on a nearly full volume.
   size: 10Gi
   # The default is the cluster's default class. With "-", the claims have no class and bind to existing volumes.
   storageClass: ""

@@ -11,6 +11,7 @@ import { splitRecords, type Target } from "../target.ts";
 const ENTRIES = {
   "DigestAuthenticationProvider.superDigest": "super:sWVTV77KIzMYgp2FGYs/9l1NFLo=",
   "4lw.commands.whitelist": "*",
+  "history.admitAllClients": "true",
   dataDir: "/data",
   preAllocSize: "16",
   clientPort: "0",
@@ -18,6 +19,7 @@ const ENTRIES = {
   "admin.enableServer": "true",
   "admin.serverAddress": "127.0.0.1",
   "admin.serverPort": "0",
+  "admin.trustLocalCallers": "true",
   "admin.rateLimiterIntervalInMS": "0",
 };
 

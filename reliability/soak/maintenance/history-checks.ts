@@ -134,7 +134,8 @@ export async function checkFeed(site: Site): Promise<FeatureCheck> {
       const { stat } = await writer.get("/fed");
       findings.push(...(await expectSoon("the connected reader lags", () => version >= stat.version)));
       const resumed = await findingsOf(site, async (member) => {
-        await using client = await installation.connect(member);
+        // An event can take longer than maxSessionTimeout, beyond which only an administrator resumes.
+        await using client = await installation.connect(member, "admin");
         const kind = await firstKind(client, savedId);
         const isRight = kind === "dataChanged" || (kind === "reset" && withoutHistory.has(member.sid));
         return isRight ? [] : [`a resumed feed begins with ${kind}`];

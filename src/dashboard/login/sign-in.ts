@@ -17,7 +17,8 @@ export interface Credentials {
 
 const WRONG = "The user or the password is wrong.";
 const SASL_FAILED = "The user or the password is wrong, or the servers do not offer SASL with passwords.";
-const NOT_LOCAL = "Only a browser on the dashboard's own machine may edit without a password.";
+const NOT_LOCAL =
+  "Only a browser on the dashboard's own machine may edit without a password. A server's built-in dashboard also needs admin.trustLocalCallers=true.";
 const UNPROVEN =
   "This password could not be confirmed. Check it, or open a znode whose ACL gives this user the admin " +
   "permission and sign in there.";

@@ -35,7 +35,9 @@ export class HistoricalAccess {
 
   /** Whether the ACLs let the viewer read a znode that had this ACL at `zxid`. */
   mayRead(path: string, acl: readonly ACL[] | null, zxid: Zxid): boolean {
-    return this.#viewer?.mayRead(path, acl, zxid, this.#later) ?? true;
+    const viewer = this.#viewer;
+    if (viewer === undefined) return true;
+    return viewer.mayRead(path, acl, zxid, this.#later) && !viewer.isHiddenByAncestor(path);
   }
 
   /** Whether the viewer may see the password hashes in this ACL. */

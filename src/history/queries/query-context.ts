@@ -24,7 +24,7 @@ export interface QueryContext {
 export function notAllowed(): HistoryError {
   return new HistoryError(
     "NOAUTH",
-    "Insufficient permission: the ACL of the znode must let you read it, both then and now. Log in as a user whom it names",
+    "Insufficient permission: the ACL of the znode must let you read it, both then and now. For a deleted znode, so must that of its nearest existing ancestor. Log in as a user whom they name",
   );
 }
 

@@ -1,5 +1,6 @@
 import type { ApiAccess } from "../../admin/api-host.ts";
 import { UNLIMITED_MEMORY } from "../../base/working-memory.ts";
+import { ReadPolicy } from "../../core/access/read-policy.ts";
 import { isSessionPassword } from "../../core/session/session-password.ts";
 import { FeedEndedError } from "../../protocol/feed.ts";
 import { Int64 } from "../../protocol/int64.ts";
@@ -21,6 +22,7 @@ export function apiAccess(context: AdminContext, memberHosts: () => readonly str
     allowedHosts: () => [...dashboardHosts, ...memberHosts()],
     isServing: () => isRunning() && machine().role !== "read-only",
     afterElection: async () => await context.hold?.passed(),
+    isAdministrator: (session) => new ReadPolicy(machine, idsOf(session) ?? []).isAdministrator,
     sessionState(id, password) {
       const { sessions, database } = machine();
       const session = sessions.get(id) ?? database.sessions.get(id.key);

@@ -10,11 +10,14 @@ import { portRules } from "./port-rules.ts";
 /** Client connections inside the process for those callers of the AdminServer that a client port would admit. */
 export function localSessions(context: AdminContext) {
   const { config, machine, endpoints, isRunning } = context;
+  const { admitsAllCallers, httpApiMode, trustsLocalCallers } = config.admin;
   const rejection = (caller: HttpCaller) => whyNotAdmitted(caller, portRules(config, endpoints()));
   const connections = new LocalConnections(gatewayOptionsOf(context));
   return {
     // The client accepts no lower limit than 1024 bytes.
     requestBytesMax: Math.max(1024, config.requests.juteMaxBufferBytes),
+    trustsLocalCallers,
+    admitsAnonymousReads: httpApiMode === "on" || httpApiMode === "readOnly" || admitsAllCallers,
     rejection,
     connect(caller: HttpCaller): Duplex {
       const reason = isRunning() ? rejection(caller) : "The server is stopping";

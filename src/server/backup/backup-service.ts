@@ -103,8 +103,7 @@ export class BackupService implements Backups {
 
   async read(caller: HttpCaller, query: BackupQuery): Promise<BackupReply> {
     const { config, ports } = this.#context;
-    if (!config.admin.allowsSnapshot)
-      throw new BackupError(503, "The command is disabled by admin.snapshot.enabled=false");
+    if (!config.admin.allowsSnapshot) throw disabled("snapshot");
     ports.log.info({ peer: caller.address }, `admin command backup reads the ${query.part}`);
     const { serveBackup } = await import("./server-source.ts");
     return { ...(await serveBackup(this.#context, query)), restoreBytesMax: config.admin.restoreBytesMax };
@@ -181,7 +180,7 @@ export class BackupService implements Backups {
 
   #admit(command: Command, isEnabled: boolean, nowMs: number): void {
     const { config, metrics } = this.#context;
-    if (!isEnabled) throw new BackupError(503, `The command is disabled by admin.${command}.enabled=false`);
+    if (!isEnabled) throw disabled(command);
     if (!config.storage.writesLastProcessedZxid) {
       throw new BackupError(500, "The command needs serializeLastProcessedZxid.enabled=true");
     }
@@ -193,6 +192,14 @@ export class BackupService implements Backups {
     const limit = `admin.rateLimiterIntervalInMS allows one ${command} every ${config.admin.rateLimiterIntervalMs / 1000} seconds`;
     throw new BackupError(429, `${limit}: try again in ${waitS} s`, waitS);
   }
+}
+
+function disabled(command: Command): BackupError {
+  const key = `admin.${command}.enabled`;
+  return new BackupError(
+    503,
+    `The command is disabled by ${key}=false. Set it to true, in the container image through ZOO_CFG_EXTRA`,
+  );
 }
 
 async function* readFile(disk: Disk, path: string): AsyncIterable<Uint8Array> {

@@ -29,7 +29,7 @@ test("the defaults are those of the official image, and files that exist are kep
   const defaults =
     "1 | dataDir=/data | dataLogDir=/datalog | tickTime=2000 | initLimit=5 | syncLimit=2 | " +
     "autopurge.snapRetainCount=3 | autopurge.purgeInterval=0 | maxClientCnxns=60 | standaloneEnabled=true | " +
-    "admin.enableServer=true | server.1=localhost:2888:3888;2181";
+    "admin.enableServer=true | admin.snapshot.enabled=false | admin.restore.enabled=false | server.1=localhost:2888:3888;2181";
   expect(settingsOf("plain", {})).toBe(defaults);
   expect(settingsOf("plain", { ZOO_MY_ID: "2", ZOO_TICK_TIME: "1" })).toBe(defaults);
   expect(image.run("plain", { ZOO_MY_ID: "2" }, "menagerie", "check")).toMatchObject({
@@ -37,6 +37,18 @@ test("the defaults are those of the official image, and files that exist are kep
     stdout: expect.stringContaining("one server, clients on port 2181"),
     stderr: expect.stringContaining("ZOO_MY_ID=2 is ignored"),
   });
+});
+
+test.each<[Variables, string]>([
+  [{ ZOO_CFG_EXTRA: "admin.snapshot.enabled=true" }, "restore=false snapshot=true"],
+  [{ JVMFLAGS: "-Dzookeeper.admin.restore.enabled=true" }, "snapshot=false"],
+  [{ SERVER_JVMFLAGS: "-Dzookeeper.DigestAuthenticationProvider.superDigest=super:hash" }, ""],
+  [{ ZOO_CFG_EXTRA: "X509AuthenticationProvider.superUser=CN=admin" }, ""],
+  [{ ZOO_CFG_EXTRA: "superUser.1=admin" }, ""],
+  [{ ZOO_CFG_EXTRA: "superUser= a=b" }, "snapshot=false restore=false"],
+])("with %j, the settings for backups over HTTP are %j", (variables, expected) => {
+  const found = settingsOf(randomUUID(), variables).matchAll(/admin\.(snapshot|restore)\.enabled=(\w+)/g);
+  expect([...found].map(([, command, value]) => `${command}=${value}`).join(" ")).toBe(expected);
 });
 
 test("every variable reaches its setting", () => {
@@ -57,7 +69,8 @@ test("every variable reaches its setting", () => {
   expect(settingsOf("all", variables)).toBe(
     "7 | dataDir=/data | dataLogDir=/datalog | tickTime=11 | initLimit=12 | syncLimit=13 | " +
       "autopurge.snapRetainCount=14 | autopurge.purgeInterval=15 | maxClientCnxns=16 | standaloneEnabled=false | " +
-      "admin.enableServer=False | server.7=[::1]:1:2;3 | server.8=b:1:2;3 | 4lw.commands.whitelist=srvr, * | " +
+      "admin.enableServer=False | admin.snapshot.enabled=false | admin.restore.enabled=false | " +
+      "server.7=[::1]:1:2;3 | server.8=b:1:2;3 | 4lw.commands.whitelist=srvr, * | " +
       "a=* | b=$HOME",
   );
 });

@@ -25,6 +25,8 @@ async function start() {
     clientPort: "0",
     clientPortAddress: "127.0.0.1",
     "admin.enableServer": "true",
+    "admin.trustLocalCallers": "true",
+    "history.admitAllClients": "true",
     "admin.serverAddress": "127.0.0.1",
     "admin.serverPort": "0",
     "audit.enable": "true",

@@ -44,6 +44,8 @@ const ENTRIES = {
   dataDir: "/data",
   preAllocSize: "16",
   "admin.enableServer": "true",
+  "admin.trustLocalCallers": "true",
+  "history.admitAllClients": "true",
   "admin.serverAddress": "127.0.0.1",
   "admin.serverPort": "0",
 };

@@ -13,7 +13,7 @@ import { TestCa } from "../../support/security/test-ca.ts";
 import { AS_ROOT, AS_SUPER, startWithAdmin } from "../../support/servers/admin-server.ts";
 
 async function start(entries: Record<string, string> = {}, ports: ServerPorts = {}) {
-  const fixture = await startWithAdmin(entries, ports);
+  const fixture = await startWithAdmin({ "admin.trustLocalCallers": "true", ...entries }, ports);
   const port = fixture.server.adminPort!;
   async function* watch(query: string, headers?: Record<string, string>) {
     for await (const { id, event, data } of eventStream(
@@ -337,9 +337,11 @@ describe("access", () => {
   });
 
   test.each([
-    [{}, undefined, "UNPROVEN", undefined],
+    [{}, "UNPROVEN", "UNPROVEN", undefined],
+    [{ "admin.httpApi": "readOnly" }, undefined, "READONLY", "READONLY"],
+    [{ "admin.admitAllCallers": "true" }, undefined, "UNPROVEN", undefined],
     [{ "admin.httpApi": "on", "admin.dashboard": "off" }, undefined, undefined, undefined],
-    [{ "admin.dashboard": "readOnly" }, undefined, "READONLY", "READONLY"],
+    [{ "admin.dashboard": "readOnly" }, "UNPROVEN", "READONLY", "READONLY"],
     [{ "admin.dashboard": "off" }, "DISABLED", "DISABLED", "DISABLED"],
   ])("through a proxy with %j", async (entries, ...codes) => {
     const { api } = await start(entries);
@@ -354,6 +356,7 @@ describe("access", () => {
 
   test("is denied to pages of other sites, unless they are listed", async () => {
     const { api, http } = await start({
+      "admin.httpApi": "on",
       "admin.httpApiOrigins": "https://app.example",
       "admin.dashboardHosts": "zk.example",
     });

@@ -9,7 +9,7 @@ const QUERY = { queryType: "state", path: "/", depth: -1 } as const;
 
 /** A server with a megabyte of data, whose memory the test grants and takes back. */
 async function start() {
-  const fixture = await startWithAdmin();
+  const fixture = await startWithAdmin({ "admin.httpApi": "readOnly" });
   const zk = await fixture.client();
   for (let n = 0; n < 10; n++) await zk.create(`/n${n}`, { data: Buffer.alloc(100_000, "x") });
   const open = new Set<{ evicted?: ((error: MemoryShortageError) => void) | undefined }>();

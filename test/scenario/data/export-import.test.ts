@@ -35,6 +35,7 @@ async function start(entries: Record<string, string> = {}) {
     clientPort: "0",
     clientPortAddress: "127.0.0.1",
     "admin.enableServer": "true",
+    "admin.trustLocalCallers": "true",
     "admin.serverAddress": "127.0.0.1",
     "admin.serverPort": "0",
     "DigestAuthenticationProvider.superDigest": digestOf("super"),

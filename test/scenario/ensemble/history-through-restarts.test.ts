@@ -48,7 +48,8 @@ test("after a rolling restart under writes, every member can undo, and every poi
 
 test("after a snapshot, the guide's steps undo a deletion from the set-aside files", async () => {
   await using ensemble = await EnsembleProcesses.create("init");
-  for (const member of ensemble.members) member.configure({ "history.keep": undefined });
+  for (const member of ensemble.members)
+    member.configure({ "history.keep": undefined, "backup.to": undefined });
   await ensemble.startAll(2);
   const { production } = ensemble;
   const absent = ensemble.member(1);

@@ -73,7 +73,7 @@ test("three servers run exactly as written, with every promised feature", { time
   ]);
 
   // The client wrote through server 2, and only that one has recorded its name.
-  await using other = await connect(`127.0.0.3:${port}`, { tls });
+  await using other = await connect(`127.0.0.3:${port}`, { tls: pemOf("admin") });
   await other.sync("/");
   const authors = async () => {
     for await (const line of sendHistoryQuery(other, { queryType: "changes", path: "/billing" }))

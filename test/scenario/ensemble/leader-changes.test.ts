@@ -89,6 +89,7 @@ it("feed readers, HTTP requests and new clients wait for the next leader", { tim
   const metricsPort = await freePort();
   const settings = {
     "admin.enableServer": "true",
+    "admin.trustLocalCallers": "true",
     "admin.serverAddress": "127.0.0.1",
     "admin.serverPort": String(adminPort),
     "metricsProvider.className": "org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider",

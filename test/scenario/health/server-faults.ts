@@ -40,7 +40,12 @@ interface Fault {
 }
 
 const DEADLINE_MS = 60_000;
-const ADMIN = { "admin.enableServer": "true", "admin.serverPort": "0", "admin.serverAddress": "127.0.0.1" };
+const ADMIN = {
+  "admin.enableServer": "true",
+  "admin.serverPort": "0",
+  "admin.serverAddress": "127.0.0.1",
+  "admin.httpApi": "readOnly",
+};
 const clients: Client[] = [];
 const ca = new TestCa();
 const FILES = { key: ca.issue("server"), trust: ca.pem, crl: ca.revocationList([]) };

@@ -36,6 +36,9 @@ const BASE = {
   "ssl.quorum.keyStore.location": "/key.pem",
   "ssl.quorum.trustStore.location": "/ca.pem",
   "DigestAuthenticationProvider.superDigest": digestOf("super"),
+  // These settings leave the decision to the ACLs and the rules. default-access.test.ts has the defaults.
+  "admin.trustLocalCallers": "true",
+  "history.admitAllClients": "true",
   "sasl.passwordFile": "/passwords",
   "authProvider.1": "org.apache.zookeeper.server.auth.SASLAuthenticationProvider",
 };
@@ -309,7 +312,11 @@ describe("settings that deliberately affect only some access paths", () => {
   });
 
   test("X-Forwarded-For counts from the right, where the proxy writes", async () => {
-    const settings = { ...PLAIN, "IPAuthenticationProvider.usexforwardedfor": "true" };
+    const settings = {
+      ...PLAIN,
+      "IPAuthenticationProvider.usexforwardedfor": "true",
+      "admin.httpApi": "readOnly",
+    };
     const fixture = await withSecret(settings, "ip:192.0.2.1:r,ip:127.0.0.1:r");
     for (const [value, mayRead] of [
       ["192.0.2.1", true],

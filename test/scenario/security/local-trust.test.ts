@@ -63,25 +63,23 @@ test.each([
 });
 
 test.each([
-  ["X-Forwarded-Proto", "https", true],
-  ["X-Forwarded-Host", "zk.example", true],
+  ["Accept", "*/*", true],
+  ["X-Forwarded-Proto", "https", false],
+  ["X-Forwarded-Host", "zk.example", false],
   ["X-Forwarded-For", "192.0.2.1", false],
   ["Forwarded", "for=192.0.2.1", false],
   ["X-Real-IP", "192.0.2.1", false],
   ["Via", "1.1 proxy", false],
-])(
-  "as released, a local write to the HTTP API with %s: %s is allowed: %s",
-  async (name, value, isAllowed) => {
-    const { http, client } = await startWithAdmin();
-    const response = await http("/v1/znodes/a", {
-      method: "PUT",
-      headers: { [name]: value },
-      body: '{"data":""}',
-    });
-    expect(response.status).toBe(isAllowed ? 201 : 403);
-    expect((await (await client()).exists("/a")) !== null).toBe(isAllowed);
-  },
-);
+])("a local write to the HTTP API with %s: %s is allowed: %s", async (name, value, isAllowed) => {
+  const { http, client } = await startWithAdmin(TRUST);
+  const response = await http("/v1/znodes/a", {
+    method: "PUT",
+    headers: { [name]: value },
+    body: '{"data":""}',
+  });
+  expect(response.status).toBe(isAllowed ? 201 : 403);
+  expect((await (await client()).exists("/a")) !== null).toBe(isAllowed);
+});
 
 test.each([
   ["a local browser", true, "1.1", "Origin: http://localhost:8080\r\n"],

@@ -18,6 +18,7 @@ import { temporaryDirectory } from "../../support/servers/test-server.ts";
 const SUPER = "super:super-s3cr3t";
 const ENTRIES = {
   "admin.enableServer": "true",
+  "admin.trustLocalCallers": "true",
   "admin.serverAddress": "127.0.0.1",
   "admin.serverPort": "0",
   "DigestAuthenticationProvider.superDigest": "super:Ps11f8d5LQmpkXdHJn/KkZ+qgqY=",
@@ -29,7 +30,11 @@ const WAYS_BUT_UNDO = WAYS.filter((way) => way !== "undo");
 
 const addressOf = (server: RunningServer) => `127.0.0.1:${server.clientPort}`;
 const as = (auth: string) => ({ auth: [{ scheme: "digest", auth }] });
-const standalone = (entries = {}) => startWithAdmin(entries, { dashboard: async () => dashboardPlugin });
+const standalone = (entries = {}) =>
+  startWithAdmin(
+    { "admin.trustLocalCallers": "true", ...entries },
+    { dashboard: async () => dashboardPlugin },
+  );
 
 async function clientOf(server: RunningServer, auth: string): Promise<Client> {
   const client = await connect(addressOf(server), as(auth));

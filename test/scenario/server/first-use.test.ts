@@ -128,5 +128,6 @@ test("a server that accepts remote clients needs an administrator, and explains 
   expect((await run(backup)).err).toContain("--auth-file");
   expect((await run(`${backup} --auth root:s3cr3t`)).err).toContain("password is wrong");
   await succeeds("create /app x");
-  expect((await run("history /app")).err).toContain("history.recordClients=true");
+  expect((await run("history /app")).err).toContain("History and undo need an administrator");
+  expect((await run(`history /app --auth-file ${auth}`)).err).toContain("history.recordClients=true");
 }, 120_000);

@@ -23,7 +23,7 @@ async function launch(line: string, javaEnv: string) {
   writeFileSync(join(root, "host/java.env"), javaEnv);
   writeFileSync(
     join(root, "host/zoo.cfg"),
-    `dataDir=${root}/data\nclientPort=${port}\nadmin.enableServer=true\nadmin.serverPort=${adminPort}\npreAllocSize=64\n` +
+    `dataDir=${root}/data\nclientPort=${port}\nadmin.enableServer=true\nadmin.httpApi=readOnly\nadmin.serverPort=${adminPort}\npreAllocSize=64\n` +
       "authProvider.1=org.apache.zookeeper.server.auth.SASLAuthenticationProvider\n",
   );
   const [program, ...args] = line.replace("/etc/zookeeper", "host").split(" ");

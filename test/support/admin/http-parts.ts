@@ -77,6 +77,8 @@ export function pageCaller(overrides: Overrides<Caller> = {}): Caller {
       address: "127.0.0.1",
       key: "browser",
       hasCertificate: false,
+      isLocal: false,
+      needsLogin: false,
       rejection: undefined,
       connect: () => idleClient(),
     },

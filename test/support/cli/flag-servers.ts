@@ -16,6 +16,7 @@ export const SUPER_AUTH = "super:super-s3cr3t";
 const ENTRIES = {
   "DigestAuthenticationProvider.superDigest": "super:Ps11f8d5LQmpkXdHJn/KkZ+qgqY=",
   "4lw.commands.whitelist": "*",
+  "history.admitAllClients": "true",
   "admin.enableServer": "true",
   "admin.serverAddress": "127.0.0.1",
   "admin.serverPort": "0",

@@ -30,7 +30,7 @@ export class DashboardFixture implements AsyncDisposable {
       initLimit: 60,
       "admin.enableServer": true,
       "admin.serverAddress": "127.0.0.1",
-      ...(kind === "menagerie" ? { "admin.memberUrls": urls } : {}),
+      ...(kind === "menagerie" ? { "admin.memberUrls": urls, "admin.trustLocalCallers": true } : {}),
       ...options.config,
     };
     const members = ports.map((port) => ({ kind, config: { "admin.serverPort": port } }));

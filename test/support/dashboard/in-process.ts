@@ -15,6 +15,8 @@ export async function startWithDashboard(entries: Record<string, string> = {}, p
     "admin.enableServer": "true",
     "admin.serverAddress": "127.0.0.1",
     "admin.serverPort": "0",
+    "admin.trustLocalCallers": "true",
+    "history.admitAllClients": "true",
     ...entries,
   });
   const log = { ...SILENT_LOG, error: (fields: object) => void errors.push(fields) };

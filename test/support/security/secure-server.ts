@@ -51,6 +51,7 @@ export async function secureServer(
     forceSync: "no",
     "admin.enableServer": "false",
     "4lw.commands.whitelist": "*",
+    "history.admitAllClients": "true",
     ...paths,
     ...entries,
   });

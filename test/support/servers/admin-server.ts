@@ -20,6 +20,7 @@ const ENTRIES = {
   dataDir: "/data",
   preAllocSize: "16",
   "admin.enableServer": "true",
+  "history.admitAllClients": "true",
   "admin.serverAddress": "127.0.0.1",
   "admin.serverPort": "0",
   "admin.rateLimiterIntervalInMS": "0",

@@ -34,6 +34,7 @@ export class ClientTestServer {
         tickTime: "500",
         "admin.enableServer": "false",
         "4lw.commands.whitelist": "*",
+        "history.admitAllClients": "true",
         ...this.#entries,
         dataDir: this.#directory,
         clientPort: String(this.#port),

@@ -26,6 +26,7 @@ const DEFAULTS = {
   "fsync.warningthresholdms": "1000000",
   "admin.enableServer": "false",
   "4lw.commands.whitelist": "*",
+  "history.admitAllClients": "true",
   preAllocSize: "64",
 };
 

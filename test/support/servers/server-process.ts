@@ -71,7 +71,12 @@ const STOP_TIMEOUT_MS = 15_000;
 const POLL_TIMEOUT_MS = 500;
 const PROBE_TIMEOUT_MS = 1000;
 const STALL_DEADLINE_MS = 10_000;
-const CONFIG_DEFAULTS = { tickTime: 2000, "admin.enableServer": false, "4lw.commands.whitelist": "*" };
+const CONFIG_DEFAULTS = {
+  tickTime: 2000,
+  "admin.enableServer": false,
+  "4lw.commands.whitelist": "*",
+  "history.admitAllClients": true,
+};
 
 /** A server process, ours or Apache's, standalone or a member. It keeps its ports and directories across restarts. */
 export class ServerProcess implements AsyncDisposable {

@@ -63,6 +63,7 @@ const DEFAULTS = {
   // A slow-disk warning reflects the test machine, not the server.
   "fsync.warningthresholdms": "1000000",
   "4lw.commands.whitelist": "*",
+  "history.admitAllClients": "true",
 };
 
 const running = new Set<RunningServer>();

@@ -34,7 +34,7 @@ async function embedded(fields: Overrides<DashboardHost> = {}) {
   const app = fastify();
   onTestFinished(() => app.close());
   const anonymous = restored(vi.spyOn(Visitors.prototype, "anonymous")).mockReturnValue(visitOf(null));
-  await app.register(dashboardPlugin, { host: dashboardHost(fields) });
+  await app.register(dashboardPlugin, { host: dashboardHost({ trustsLocalCallers: true, ...fields }) });
   const post = (name: string, body = {}) =>
     app.inject({ method: "POST", url: `/api/${name}`, body, headers: { [TOKEN_HEADER]: "-" } });
   return { app, post, anonymous };

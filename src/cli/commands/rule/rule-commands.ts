@@ -121,12 +121,24 @@ function authorityLines([report]: readonly RulesReport[]): string[] {
 export function remove(invocation: RuleInvocation): Promise<number> {
   return run(invocation, async (sessions) => {
     const removed = await removeRules(sessions.clients[0]!, invocation.args);
-    await reportsOf(sessions);
+    const reports = await reportsOf(sessions);
+    const isHistoryOpen = reports.some(({ historyNeedsAdministrator }) => !historyNeedsAdministrator);
     return {
       json: { removed: removed.map(({ id }) => id) },
       lines: removed.map(({ id, rule }) => `Removed rule ${id}: ${rule || "(damaged)"}`),
+      warnings: isHistoryOpen ? removed.flatMap(openedHistory) : [],
     };
   });
+}
+
+/** Only the present rules govern earlier values, so the data of a deleted subtree outlives its protection. */
+function openedHistory({ id, rule, source, effect, reportOnly }: RuleStatus): string[] {
+  if (effect !== "restrict" || reportOnly) return [];
+  const { name, readers } = parseRule(source ?? rule);
+  if (readers === undefined) return [];
+  return [
+    `Rule ${id} also hid the history of ${name}, including its deleted znodes. Every client can now read those earlier values, unless an ACL or another rule hides them. To keep them private, add a rule for that subtree with read=nobody, or remove history.admitAllClients from the servers.`,
+  ];
 }
 
 /** `menagerie rule list`. */

@@ -73,6 +73,7 @@ function rulesReport(sources: ReportSources): string {
     serverId: options.serverId,
     expired: set.expired.map(({ path }) => path),
     authorities: set.authorities,
+    historyNeedsAdministrator: options.showsHistoryToAll !== true,
     warnings: [...warningsOf(tree, options), ...exemptionWarnings(set, clients)],
   };
   return fitted(100, (max): RulesReport => {

@@ -22,6 +22,7 @@ let zk: Client;
 beforeAll(async () => {
   server = await startInProcessServer({
     "admin.enableServer": "true",
+    "admin.trustLocalCallers": "true",
     "admin.serverPort": "0",
     "admin.serverAddress": "127.0.0.1",
     extendedTypesEnabled: "true",

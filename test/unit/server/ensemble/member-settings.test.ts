@@ -19,6 +19,15 @@ test("a lower maximum of the zxid counter reaches Zab, so that simulations run t
   );
 });
 
+test.each([
+  [{}, false],
+  [{ "history.keep": "7d" }, true],
+  [{ "backup.to": "/backups" }, true],
+])("with %j, a returning member gets the log in order to keep its history: %s", (entries, keepsHistory) => {
+  const config = virtualConfig({ dataDir: "/data", clientPort: "0", ...entries });
+  expect(ensembleOptionsOf(config)).toMatchObject({ keepsHistory });
+});
+
 test("Apache's timing turns off both holds and early detection", () => {
   const config = virtualConfig({ dataDir: "/data", clientPort: "0" });
   const ensemble = { ...config.ensemble, hasApacheTiming: true, holdTimeMs: 5, detectionTimeMs: 5 };

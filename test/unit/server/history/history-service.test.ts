@@ -24,7 +24,7 @@ async function serving(audit = {}, state = "leader") {
   zk.create(admin, "/a");
   storeRule(admin, "subtree /other block");
   const { machine, log, lastZxid } = harness;
-  const config = newConfig({ audit });
+  const config = newConfig({ audit: { showsHistoryToAll: true, ...audit } });
   const ports = { disk, clock, timer: clock, rng: createPrng(1), log: SILENT_LOG };
   const storage = await openStorage(config, ports, new ServerMetrics().storage);
   disk.put(

@@ -106,6 +106,8 @@ function configText(directory: string, lines: readonly string[]): string {
     "standaloneEnabled=false",
     "answerOversizeRequests=true",
     "4lw.commands.whitelist=*",
+    // Without this, a member that has missed many writes gets a snapshot, which ends its history.
+    "history.keep=7d,2GiB",
     ...Object.entries(LOCAL_SETTINGS).map(([key, value]) => `${key}=${value}`),
     "admin.enableServer=true",
     "admin.serverAddress=127.0.0.1",

@@ -21,6 +21,7 @@ beforeAll(async () => {
   const entries = {
     "audit.enable": "true",
     "admin.enableServer": "true",
+    "admin.trustLocalCallers": "true",
     "admin.serverPort": "0",
     "admin.serverAddress": "127.0.0.1",
   };

@@ -27,6 +27,8 @@ test("a new member has the settings that the tools need", () => {
       "admin.trustLocalCallers=true",
       "admin.rateLimiterIntervalInMS=0",
       "history.recordClients=true",
+      "history.admitAllClients=true",
+      "history.keep=7d,2GiB",
       "answerOversizeRequests=true",
       "4lw.commands.whitelist=*",
     ]),
