@@ -39,7 +39,7 @@ describe("conf/zoo_sample.cfg", () => {
     expect([config.clients.port, config.sessions.tickTimeMs, config.files.dataDir]).toEqual([
       2181,
       2000,
-      "/tmp/zookeeper",
+      "/var/lib/zookeeper",
     ]);
     expect([config.ensemble.initLimitTicks, config.ensemble.syncLimitTicks]).toEqual([10, 5]);
   });

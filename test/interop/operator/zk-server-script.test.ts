@@ -37,7 +37,7 @@ describe("zkServer.sh as used in tutorials", () => {
     const conf = join(checkout.directory, "conf");
     copyFileSync(join(conf, "zoo_sample.cfg"), join(conf, "zoo.cfg"));
     const sample = readFileSync(join(conf, "zoo.cfg"), "utf8");
-    expect(sample).toMatch(/^dataDir=\/tmp\/zookeeper$/m);
+    expect(sample).toMatch(/^dataDir=\/var\/lib\/zookeeper$/m);
     const changed = sample
       .replace(/^dataDir=.*/m, `dataDir=${join(checkout.directory, "tutorial")}`)
       .replace(/^clientPort=2181$/m, `clientPort=${port}`);

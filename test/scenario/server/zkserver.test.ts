@@ -174,6 +174,22 @@ describe("start", () => {
     await expect(sendFourLetterWord("127.0.0.1", port, "srvr", 5000)).rejects.toThrow("ECONNREFUSED");
   });
 
+  test.each(["start", "start-foreground"])(
+    "%s names the line of a dataDir that cannot be created",
+    async (verb) => {
+      checkout.write("blocked", "a file");
+      const lines = checkout.read("conf/zoo.cfg").split("\n");
+      const at = lines.findIndex((line) => line.startsWith("dataDir="));
+      lines[at] = `dataDir=${checkout.path("blocked/data")}`;
+      checkout.write("conf/zoo.cfg", lines.join("\n"));
+      const { code, stdout, stderr } = await zkServer(verb);
+      expect(code).not.toBe(0);
+      expect(stdout + stderr).toContain(
+        `zoo.cfg line ${at + 1}: ${lines[at]}: the directory cannot be created. Create it`,
+      );
+    },
+  );
+
   test("needs a configuration, and writes nothing without one", async () => {
     checkout.remove("conf/zoo.cfg");
     const { code, stdout, stderr } = await zkServer("start");

@@ -9,7 +9,9 @@ import type { RunningServer } from "../../../server/running-server.ts";
 import { shutdownLimitMs } from "../../../server/shutdown.ts";
 import { startServer } from "../../../server/start-server.ts";
 import { ExitCode, ServerFailure } from "../../../server/startup/exit-code.ts";
+import { StartRejectedError } from "../../../storage/start-rejected-error.ts";
 import { RELAUNCHED_VARIABLE } from "../../installation/enter-environment.ts";
+import { uncreatedDirectory } from "../../installation/uncreated-directory.ts";
 import type { Output } from "../../print/output.ts";
 import { prepareExit, prepareImmediateExit } from "../../process/bounded-exit.ts";
 import { diagnosticReport } from "../../process/diagnostic-report.ts";
@@ -152,6 +154,11 @@ export async function serve(
     failure = error;
   }
   if (failure !== undefined) log.fatal({ exitCode: failure.exitCode }, failure.message);
+  const { configFile } = config.files;
+  const isInaccessible =
+    failure?.cause instanceof StartRejectedError && failure.cause.reason === "directory-inaccessible";
+  const uncreated = isInaccessible && configFile !== null ? uncreatedDirectory(configFile) : undefined;
+  if (uncreated !== undefined) log.fatal({}, uncreated);
   processLog.flush();
   const usedMs = stopBeganMs === undefined ? 0 : performance.now() - stopBeganMs;
   await prepareExit(logOutput, shutdownLimitMs(config) - usedMs);

@@ -8,6 +8,7 @@ import { fileProblem } from "../../installation/file-problems.ts";
 import { isServerOf, pidFileOf, readPid, removePidFile, writePid } from "../../installation/pid-file.ts";
 import { runningServerOf } from "../../installation/running-server.ts";
 import type { ScriptEnvironment, ServerVerb } from "../../installation/script-environment.ts";
+import { uncreatedDirectory } from "../../installation/uncreated-directory.ts";
 import { HANGUP_VARIABLE } from "../../process/end-on-signal.ts";
 import { OUT_FILE_VARIABLE, openOutFile } from "../../process/out-file.ts";
 import { READY_DESCRIPTOR, READY_DESCRIPTOR_VARIABLE } from "../../process/readiness.ts";
@@ -64,6 +65,9 @@ export const start: ServerVerb = async ({ environment, output }) => {
     await end(server);
     output.out("FAILED TO WRITE PID\n");
     output.err(`${fileProblem(error) ?? String(error)}\n`);
+    // By default the pid file is in dataDir.
+    const uncreated = environment.pidFile ? undefined : uncreatedDirectory(environment.configFile);
+    if (uncreated !== undefined) output.err(`${uncreated}\n`);
     return 1;
   }
   if (isUp) {
