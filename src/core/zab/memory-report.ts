@@ -1,6 +1,6 @@
 // A learner reports how large a tree it can hold with each reply to a PING, so that the leader's `MemoryGuard` can
 // reject writes that a voter has no memory for (docs/internals/memory-limit.md). The report has the form of an active
-// session with the id 0, which never exists, so earlier versions ignore it. In place of the timeout it has the capacity
+// session with the id 0, which never exists, so Apache ignores it. In place of the timeout it has the capacity
 // in KiB.
 import { JuteReader } from "../../protocol/jute-reader.ts";
 import type { JuteWriter } from "../../protocol/jute-writer.ts";

@@ -155,7 +155,7 @@ export function encodeLeaderInfo(epoch: number, offer?: LineageOffer): DurablePa
   return encodeDurable(PacketType.LEADERINFO, makeZxid(epoch, 0), writer.bytes());
 }
 
-/** Decodes the data of LEADERINFO. Apache and earlier versions send no lineage. @throws JuteError if it is malformed */
+/** Decodes the data of LEADERINFO. Apache sends no lineage. @throws JuteError if it is malformed */
 export function decodeLeaderInfo(data: Uint8Array | null): { isOurs: boolean; offer?: LineageOffer } {
   if (data === null || data.length < 4) return { isOurs: false };
   const reader = new JuteReader(data);
@@ -174,10 +174,7 @@ export function encodeDecline(reason?: SafetyReason): Packet {
   );
 }
 
-/**
- * Encodes a PING that carries the leader's lineage and the last txn that has changed a znode. Earlier versions ignore
- * the data.
- */
+/** Encodes a PING that carries the leader's lineage and the last txn that has changed a znode. */
 export function encodeLineagePing(zxid: Zxid, lineage: Lineage, lastChange: ChangeBounds): Packet {
   const writer = new JuteWriter(64);
   writeLineage(writer, lineage);
@@ -199,7 +196,7 @@ export function encodeAckEpoch(lastZxid: Zxid, currentEpoch: number, lost?: Zxid
 }
 
 /**
- * Encodes a FOLLOWERINFO or OBSERVERINFO. Apache and earlier versions ignore the bytes of the two flags.
+ * Encodes a FOLLOWERINFO or OBSERVERINFO. Apache ignores the bytes of the two flags.
  *
  * @param holdsClients whether the learner has kept its clients connected (`client-hold.ts`), which a snapshot would end
  * @param makesPromises whether the learner replies to LEASE
@@ -226,7 +223,7 @@ export function encodeBare(type: number, zxid: Zxid): Packet {
 export const UPTODATE_PACKET: Packet = encodeBare(PacketType.UPTODATE, ZXID_NONE);
 export const SYNC_PACKET: Packet = encodeBare(PacketType.SYNC, ZXID_ZERO);
 
-/** The data of UPTODATE is an int of flags. Apache sends none, and earlier versions neither send nor read it. */
+/** The data of UPTODATE is an int of flags. Apache sends none. */
 const KNOWS_BULK_WRITES = 1;
 const REPLIES_TO_STATUS_MESSAGES = 2;
 const ASKS_CONSENT = 4;

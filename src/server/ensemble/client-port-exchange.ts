@@ -7,7 +7,7 @@ import { memberOf } from "../../core/quorum/membership.ts";
 import { encodeStatus, statusIn } from "../../core/zab/failure-detection/status-message.ts";
 import type { ListedMember } from "../../protocol/admin-location.ts";
 
-/** No server has this id, so earlier releases ignore a status message about it. Apache ignores all of them. */
+/** No server has this id, so the failure detection ignores a status message about it. Apache ignores all of them. */
 const NO_LEADER = -1;
 
 export type ClientPorts = Pick<ListedMember, "port" | "securePort">;

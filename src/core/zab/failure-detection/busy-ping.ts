@@ -6,7 +6,7 @@ import type { Role } from "../role.ts";
 
 /**
  * A PING from a leader that is running, but cannot reply to its learners' probes (`session-probe.ts`) now. Its zxid of
- * -1 marks it. Earlier versions treat it like any other PING.
+ * -1 marks it.
  */
 export const BUSY_PING: Packet = encodeBare(PacketType.PING, ZXID_NONE);
 

@@ -99,7 +99,7 @@ export class LeasePromises {
 
   /**
    * Whether another member has the same `tickTime` and `syncLimit`, so that its promises are long enough for this
-   * member's extensions. Earlier versions do not report their timing, and are taken to agree.
+   * member's extensions. A timing that is unknown is taken to agree.
    */
   agreesWith(timing: LeaseTiming | undefined): boolean {
     const { tickMs, syncLimitMs } = this.#context;

@@ -9,14 +9,14 @@ export interface LeaseTiming {
 
 const BYTES = 8;
 
-/** Appends the timing to a message or a file. Earlier versions ignore these bytes. */
+/** Appends the timing to a message or a file. */
 export function writeTiming(writer: JuteWriter, timing: LeaseTiming | undefined): void {
   if (timing === undefined) return;
   writer.writeInt(timing.tickMs);
   writer.writeInt(timing.syncLimitMs / timing.tickMs);
 }
 
-/** Undefined if the writer runs an earlier version. */
+/** Undefined if the bytes end before it, as in a lineage file that an earlier release has stored. */
 export function readTiming(reader: JuteReader): LeaseTiming | undefined {
   if (reader.remaining < BYTES) return undefined;
   const tickMs = reader.readInt();

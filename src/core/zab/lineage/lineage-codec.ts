@@ -1,5 +1,5 @@
-// How a lineage and a history (both defined in `lineage.ts`) are sent between servers and stored. Later releases have
-// appended fields, so each reader accepts bytes that end early. docs/internals/repair.md#formats has the formats.
+// How a lineage and a history (both defined in `lineage.ts`) are sent between servers and stored. The last fields are
+// optional, so each reader accepts bytes that end early. docs/internals/repair.md#formats has the formats.
 import { JuteError, type JuteReader } from "../../../protocol/jute-reader.ts";
 import type { JuteWriter } from "../../../protocol/jute-writer.ts";
 import { type Codec, int, long, record, vector, zxid } from "../../../protocol/record.ts";
@@ -22,7 +22,7 @@ const flag: Codec<boolean> = {
 };
 const sids = list(long, JOINED_MAX);
 const EpochStart = record("EpochStart", { epoch: int, base: zxid, id: long, isUnverified: flag });
-/** The first part of a lineage. Earlier releases write only this part, and ignore anything that follows. */
+/** The first part of a lineage. A file that an earlier release has stored has only this part. */
 const Outline = record("Outline", { epochs: list(EpochStart, EPOCHS_MAX), joined: sids });
 /** The second part of a lineage: `inherited`, with the zxid -1 if there is none, and `founders`. */
 const Origin = record("Origin", { zxid, wallMs: long, founders: sids });
@@ -77,7 +77,7 @@ export function writeHistory(writer: JuteWriter, history: History): void {
 /**
  * Reads the history that a server has attached to its vote.
  *
- * @param guess supplies the fields that an earlier release does not send
+ * @param guess supplies the other fields if only a lineage is attached
  * @throws JuteError if the bytes are incomplete
  */
 export function readHistory(reader: JuteReader, guess: History): History {

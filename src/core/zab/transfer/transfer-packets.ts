@@ -40,7 +40,7 @@ export function encodeSuccessionReply({
   return encodeWithData(PacketType.SUCCESSION, ZXID_NONE, data) as unknown as DurablePacket;
 }
 
-/** Earlier releases send only one or two bytes. @throws JuteError if the data is missing */
+/** Only the first byte is required. @throws JuteError if the data is missing */
 export function decodeSuccessionReply(data: Uint8Array | null): SuccessionReply {
   return {
     isAvailable: new JuteReader(requireData(data)).readBoolean(),

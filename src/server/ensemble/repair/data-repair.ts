@@ -91,7 +91,7 @@ export class DataRepair {
     const accepted = (await this.#epochs.readAccepted())!;
     const safetyFiles = new SafetyFiles(disk, directory.snapDir, this.#log);
     const { lineage, committed } = await safetyFiles.read({ current, accepted });
-    // Apache and earlier releases keep no commit record, and leave an existing one out of date.
+    // Apache keeps no commit record, and leaves an existing one out of date.
     const isCurrent = lineage.epochs.length > 0 && committed > ZXID_ZERO;
     this.#assess(damage, hole, await findExtent(this.#files, accepted), isCurrent ? committed : undefined);
     this.committed = lastCommitted({ lineage, committed, lastZxid: this.extent.lastZxid });

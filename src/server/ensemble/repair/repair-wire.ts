@@ -63,7 +63,7 @@ export function asVersion1(notification: Uint8Array): Uint8Array {
   return bytes;
 }
 
-/** Returns the claim of a request. A zxid that an earlier release does not send is -1. */
+/** Returns the claim of a request. A zxid that is missing from it is -1. */
 export function claimIn({ bytes }: RepairMessage): Record<"readable" | "committed", Zxid> {
   const { readable, committed } = Claim.decode(Buffer.concat([bytes, Buffer.alloc(Claim.bytesMin, 0xff)]));
   return { readable: readable as Zxid, committed: committed as Zxid };

@@ -44,7 +44,7 @@ describe("bulk writes in an ensemble", () => {
 
   test.each([
     ["Apache", APACHE],
-    ["an earlier release", OURS],
+    ["a leader without that flag", OURS],
   ])("are neither offered nor forwarded under %s", (_, version) => {
     const { cluster, leaders } = followFakeLeader({
       server: { hasLocalSessions: true, hasKeeperDiscovery: true },

@@ -137,7 +137,7 @@ test.each([
   [0, []],
   [2, ["leaderless"]],
   [3, ["leaderless"]],
-])("a leader that has given up answers the token %i, as release 0.8.0 sends it, with %j", (token, kinds) => {
+])("a leader that has given up answers the token %i with %j", (token, kinds) => {
   const { leave, monitor, msUntil, send } = joining({ currentEpoch: 1 });
   const leader = idleLeader({ isServing: false, isQuorumConnected: false });
   monitor.roleBegins(1, false);
@@ -204,11 +204,11 @@ test("a learner believes that its leader has given up only after its first check
   expect(disloyal).toHaveBeenCalledOnce();
 });
 
-test("a learner that dials beyond the deadline sends the token for which a winner of 0.8.0 withdraws", () => {
+test("a learner that dials beyond the deadline keeps telling a leader that answers", () => {
   const { learnerIn, monitor, send, tick } = joining();
   const learner = learnerIn("dialling");
   send.mockImplementation(() => monitor.received(3, status("noted"), learner));
   monitor.roleBegins(3, false);
   for (let check = 0; check < 27; check++) tick(learner);
-  expect(send.mock.calls.map(([, { token }]) => token)).toEqual([...Array(25).fill(2), 3, 3]);
+  expect(send.mock.calls.map(([, { token }]) => token)).toEqual(Array(27).fill(2));
 });

@@ -108,7 +108,7 @@ test.each([
 test("a follower keeps its promise under a leader that asks for no consent", () => {
   vi.spyOn(LeasePromises.prototype, "holders", "get").mockReturnValue([]);
   const [cluster, client] = lockedAt(1, [2, 3], 5);
-  // The next leader sends the UPTODATE of an earlier version.
+  // The next leader sends an UPTODATE without flags, as Apache does.
   const toggleConsent = (): unknown => (UPTODATE_BULK_PACKET[19]! ^= 4);
   toggleConsent();
   onTestFinished(() => void [toggleConsent(), vi.restoreAllMocks()]);

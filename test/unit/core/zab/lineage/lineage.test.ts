@@ -340,7 +340,7 @@ it("a stored epoch that the log contradicts is dropped at startup", () => {
   expect(new LineageTracker({ lineage, committed: ZXID_ZERO }, z(1, 6)).lineage.epochs).toEqual([ORIGIN]);
 });
 
-it("a lineage survives encoding, and the only valid prefix is the format of earlier releases", () => {
+it("a lineage survives encoding, and the only valid prefix is what earlier releases have stored", () => {
   const earlier = { epochs: [ORIGIN, { ...start(7, z(1, 4)), id: 2 ** 49 + 1 }], joined: [1, 255] };
   const lineage = { ...earlier, inherited: { zxid: z(1, 2), wallMs: 5 }, founders: [3] };
   const writer = new JuteWriter(8);

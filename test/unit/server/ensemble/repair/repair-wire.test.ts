@@ -29,7 +29,7 @@ describe("the messages of a repair", () => {
     expect(repairMessageIn(payload)).toEqual({ ...REQUEST, kind: "records", bytes });
   });
 
-  it("have -1 for the zxids that an earlier release does not send", () => {
+  it("have -1 for the zxids that are missing", () => {
     const claims = ["", "0000000300000007"].map((hex) =>
       claimIn({ ...REQUEST, bytes: Buffer.from(hex, "hex") }),
     );
