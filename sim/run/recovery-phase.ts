@@ -75,6 +75,11 @@ export class RecoveryPhase {
     return isDone;
   }
 
+  /** Whether elections occur without a fault. A leader of Apache learners must step down whenever an epoch is used up. */
+  get #electsAtRollover(): boolean {
+    return this.#run.isForeign && this.#run.mode.counterMax !== undefined;
+  }
+
   /** The servers that are currently members. */
   get #present(): readonly VirtualMember[] {
     const { lines } = this.#run.world.rule;
@@ -145,7 +150,11 @@ export class RecoveryPhase {
     if (this.#run.hasPreferences) await this.#advance(SYNC_LIMIT_MS * 2);
     const leaderships = this.#run.modeCounts.leaderships;
     // The bursts that fill the memory use up an epoch before the slower learners have entered it.
-    if ((this.#run.mode.counterMax ?? 0) >= STEADY_EPOCH_TXNS && !this.#run.hasMemoryLimit)
+    if (
+      (this.#run.mode.counterMax ?? 0) >= STEADY_EPOCH_TXNS &&
+      !this.#run.hasMemoryLimit &&
+      !this.#electsAtRollover
+    )
       await this.#runWithoutFaults();
     // The clients send only pings, for longer than the session timeout.
     for (const client of this.#run.clients) client.stop();
@@ -162,7 +171,7 @@ export class RecoveryPhase {
         ),
     );
     if (this.#run.world.violation !== undefined) return;
-    if (this.#run.modeCounts.leaderships !== leaderships)
+    if (this.#run.modeCounts.leaderships !== leaderships && !this.#electsAtRollover)
       this.#run.world.fail("liveness", "the leader changed although nothing was wrong");
     this.#run.world.see({ kind: "quiescent", sessions: this.#knownSessions(gone) });
     if (!isSettled) this.#run.world.fail("liveness", this.#unsettled(session));

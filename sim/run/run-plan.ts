@@ -6,6 +6,12 @@ import { type Shape, type ShapeName, shapeOf } from "../shapes/shape.ts";
 /** Short enough that some intervals end by the timer, and long enough that others end by the size of the log. */
 const SNAPSHOT_MIN_INTERVAL_MS = 3000;
 
+/**
+ * A leader of Apache learners steps down when its epoch is used up. The requests that queue during the election would use
+ * up a shorter epoch at once, so that the elections would never end.
+ */
+const FOREIGN_COUNTER_MAX = 60;
+
 /** The options of a run that decide its mode and shape. `EnsembleRunOptions` explains them. */
 interface PlanOptions {
   readonly seed: number;
@@ -26,7 +32,9 @@ export function planOf(options: PlanOptions): { readonly mode: Mode; readonly sh
   const isOracleUnfit = modeOf(seed).name === "oracle" && (options.shape !== undefined || servers !== 3);
   const isCongestedUnfit = modeOf(seed).name === "congested" && options.shape !== undefined;
   const isPlain = bug !== undefined || options.isForeign === true || isOracleUnfit || isCongestedUnfit;
-  const mode = modeOf(seed, options.mode ?? bug?.mode ?? (isPlain ? "plain" : undefined));
+  const chosen = modeOf(seed, options.mode ?? bug?.mode ?? (isPlain ? "plain" : undefined));
+  const electsAtRollover = options.isForeign === true && chosen.counterMax !== undefined;
+  const mode = electsAtRollover ? { ...chosen, counterMax: FOREIGN_COUNTER_MAX } : chosen;
   const shape = shapeFor(mode.name, options);
   const settings = modeSettings(mode).filter((line) => !bug?.ignoredSettings?.test(line));
   if (options.hasSnapshotInterval) settings.push(`snapshot.minInterval=${SNAPSHOT_MIN_INTERVAL_MS}`);
