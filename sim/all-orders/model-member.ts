@@ -286,6 +286,7 @@ export class ModelMember {
     for (const job of jobs) {
       if (job.kind === "installSnapshot")
         work.push({ kind: "install", snapshot: snapshotOf(job.zxid, job.database.snapshotSource()) });
+      else if (job.kind === "makeLogRoom") throw new Error("the model's log always has room");
       else work.push(job.kind === "truncate" ? { kind: "truncate", zxid: job.zxid } : job);
     }
   }

@@ -31,7 +31,7 @@ import { randomTiming } from "../shapes/timings.ts";
 import { zooCfgOf } from "../shapes/zoo-cfg.ts";
 import { type SlowWalks, walksOf } from "../slow-walks.ts";
 import { VirtualClock } from "../virtual/virtual-clock.ts";
-import { VirtualMember, type VirtualMemberOptions } from "../virtual/virtual-member.ts";
+import { type LogRoom, VirtualMember, type VirtualMemberOptions } from "../virtual/virtual-member.ts";
 import { VirtualNetwork } from "../virtual/virtual-network.ts";
 import { type Violation, World } from "../world.ts";
 import { type WorkloadAction, WorkloadClient } from "./ensemble-workload.ts";
@@ -119,6 +119,7 @@ const SESSION_TIMEOUT_MS = 4000;
 const FAULTS_MS = 20_000;
 const FAULT_PAUSE_MS = 700;
 const STEP_MS = 250;
+const LOG_ROOMS: readonly LogRoom[] = ["at once", "after a purge", "never", "never"];
 
 /**
  * Runs production servers and clients through a period of faults and a period of recovery. All randomness comes from
@@ -208,6 +209,7 @@ class Run {
       const machine = { clock, network, world, walks: this.walks, ended, ...process, ...wrapped };
       return new VirtualMember({ sid, config, mayBeNonMember, seed, ...machine });
     });
+    if (bug === undefined && seed % 4 === 1) this.#shortenLogRoom();
     // If members change, all clients but one start with the initial voters and discover the others later.
     const isFollowing = shape.operator === "members";
     const begun = isFollowing ? shape.voters : servers;
@@ -251,6 +253,12 @@ class Run {
       trace: this.#trace,
       mode,
     });
+  }
+
+  /** Lets the members choose at random between logging a DIFF and saving a snapshot in its place. */
+  #shortenLogRoom(): void {
+    const rng = createPrng(this.#options.seed * 17 + 3);
+    for (const member of this.#members) member.logRoom = () => LOG_ROOMS[rng.below(LOG_ROOMS.length)]!;
   }
 
   get #movesSessions(): boolean {

@@ -7,6 +7,7 @@ import type { Peer } from "../../src/core/zab/peer.ts";
 import type { TransferResult } from "../../src/core/zab/transfer/transfer-result.ts";
 import type { SessionId } from "../../src/protocol/session-id.ts";
 import type { SetAsideWatch } from "../../src/server/disk/set-aside-watch.ts";
+import type { SpaceKeeper } from "../../src/server/disk/space-keeper.ts";
 import { prepareMember } from "../../src/server/ensemble/member-start.ts";
 import type { FeedLimits } from "../../src/server/feed/limits.ts";
 import { awaitMembership } from "../../src/server/joining/await-membership.ts";
@@ -26,6 +27,9 @@ import { type CrashKind, type DiskOperation, VirtualDisk } from "./virtual-disk.
 import { VirtualIoThread } from "./virtual-io-thread.ts";
 import type { VirtualNetwork } from "./virtual-network.ts";
 import { VirtualClocks, VirtualProcess } from "./virtual-process.ts";
+
+/** Long enough that packets and faults arrive during a purge. */
+const PURGE_MS = 20;
 
 export interface VirtualMemberOptions {
   readonly sid: number;
@@ -57,6 +61,9 @@ export interface VirtualMemberOptions {
   readonly ended: (member: VirtualMember) => void;
 }
 
+/** When the log has room for a DIFF. */
+export type LogRoom = "at once" | "after a purge" | "never";
+
 /**
  * One machine of the ensemble, with its clocks, disk and network address. It runs the production server and provides
  * methods for injecting faults.
@@ -69,6 +76,8 @@ export class VirtualMember {
   diskSlowerByMs = 0;
   /** Replaces the random latency of the disk, and {@link diskSlowerByMs}. */
   diskLatencyMs: ((operation: DiskOperation, path: string) => number) | undefined;
+  /** Decides for each DIFF whether it fits into the log. The virtual disk reports no size, so by default it does. */
+  logRoom: (() => LogRoom) | undefined;
   #disk: VirtualDisk;
   #process: VirtualProcess | undefined;
   /** Whether the server should be restarted after it stops. */
@@ -209,6 +218,7 @@ export class VirtualMember {
           network: attached,
           prepareMember: async (...[config, ports, storage]: Parameters<typeof prepareMember>) => {
             this.#setAside = storage.setAside;
+            this.#decideLogRoom(storage.space, process);
             const connect = await prepareMember(config, ports, storage);
             return (context: ServerContext) => connect(this.#withLinkBudget(context));
           },
@@ -240,6 +250,12 @@ export class VirtualMember {
         this.#endedByItself(undefined);
       }
     })();
+  }
+
+  #decideLogRoom(space: SpaceKeeper, process: VirtualProcess): void {
+    let room: LogRoom = "at once";
+    space.hasLogRoom = () => (room = this.logRoom?.() ?? "at once") === "at once";
+    space.makeLogRoom = () => process.wait(PURGE_MS).then(() => room !== "never");
   }
 
   #withLinkBudget(context: ServerContext): ServerContext {

@@ -71,6 +71,11 @@ export function criticalBytes({ totalBytes }: DiskSize): number {
   return Math.min(totalBytes / 10, GIB / 8);
 }
 
+/** Whether the disk can take this much, and leaves the server enough room to go on until its next purge. */
+export function canTake(disk: DiskSize, bytes: number): boolean {
+  return disk.freeBytes >= bytes + Math.min(bytes, criticalBytes(disk) / 4);
+}
+
 /**
  * Measures the disks of the snapshots and of the logs, and omits those that report no size.
  *

@@ -90,7 +90,7 @@ export class BetweenRoles {
   jobDone(done: JobDone): void {
     const context = this.#context;
     this.#isReloading = false;
-    if (done.kind === "truncateRejected") return;
+    if (done.kind === "truncateRejected" || done.kind === "logRoomMade") return;
     if (done.kind === "recovered") context.database = done.database;
     context.isDatabaseLost = false;
     context.hasUnlogged = false;

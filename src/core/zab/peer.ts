@@ -279,6 +279,7 @@ export class Peer {
         this.#roles.jobDone(input);
         break;
       case "truncateRejected":
+      case "logRoomMade":
         context.jobDone(undefined);
         this.#roles.jobDone(input);
         break;

@@ -3,6 +3,7 @@ import type { StorageConfig } from "../../config/config.ts";
 import type { DataDirectory } from "../../storage/directory/data-directory.ts";
 import { snapshotNames } from "../../storage/directory/file-names.ts";
 import {
+  canTake,
   criticalBytes,
   type DataDisk,
   type MeasureDisk,
@@ -122,10 +123,27 @@ export class SpaceKeeper {
       : reclaimableBytes(this.#files, directory, isSameDisk);
   }
 
-  /** Deletes old files if a disk is short of space, or would be after snapshots of this total size. Never rejects. */
-  async makeRoom(snapshotRoomBytes = 0): Promise<void> {
+  /** Deletes old files if a disk is short of space, or would be after snapshots and a log of these sizes. Never rejects. */
+  async makeRoom(snapshotRoomBytes = 0, logRoomBytes = 0): Promise<void> {
     while (this.#checking !== undefined) await this.#checking;
-    await this.#check(snapshotRoomBytes);
+    await this.#check(snapshotRoomBytes, logRoomBytes);
+  }
+
+  /** Whether the last measurement shows that the log can grow by this much without anything being deleted. */
+  hasLogRoom(bytes: number): boolean {
+    return bytes <= this.#logSpare.bytes;
+  }
+
+  /** Deletes old files as if the log had grown by this much, and returns whether it can. */
+  async makeLogRoom(bytes: number): Promise<boolean> {
+    await within(this.#ports.timer, WAIT_MS_MAX, this.makeRoom(0, bytes));
+    return await this.canTake(this.#files.directory.logDir, bytes);
+  }
+
+  /** Measures whether a directory can take this much. It can if its disk reports no size. */
+  async canTake(directory: string, bytes: number): Promise<boolean> {
+    const size = await this.#measure?.(directory);
+    return !size || size.totalBytes === 0 || canTake(size, bytes);
   }
 
   /**
@@ -165,7 +183,7 @@ export class SpaceKeeper {
     for (const resume of this.#waiting.splice(0)) resume();
   }
 
-  #check(snapshotRoomBytes = 0): Promise<void> | undefined {
+  #check(snapshotRoomBytes = 0, logRoomBytes = 0): Promise<void> | undefined {
     const measure = this.#measure;
     if (measure === undefined || this.#checking !== undefined) return this.#checking;
     const cancel = this.#ports.timer.after(WAIT_MS_MAX, () => {
@@ -176,7 +194,7 @@ export class SpaceKeeper {
       );
       this.#resumeWrites();
     });
-    this.#checking = this.#keepRoom(measure, snapshotRoomBytes)
+    this.#checking = this.#keepRoom(measure, snapshotRoomBytes, logRoomBytes)
       .catch(({ message }: Error) => this.#warn("failures", `a purge for space failed: ${message}`))
       .finally(() => {
         cancel();
@@ -187,9 +205,13 @@ export class SpaceKeeper {
     return this.#checking;
   }
 
-  async #keepRoom(measure: MeasureDisk, snapshotRoomBytes: number): Promise<void> {
+  async #keepRoom(measure: MeasureDisk, snapshotRoomBytes: number, logRoomBytes: number): Promise<void> {
     let disks = await this.#measureDisks(measure, snapshotRoomBytes);
-    const short = shortDisks(disks);
+    const withLog = (disk: DataDisk): DataDisk =>
+      disk.directory === this.#files.directory.logDir
+        ? { ...disk, snapshotRoomBytes: disk.snapshotRoomBytes + logRoomBytes }
+        : disk;
+    const short = shortDisks(disks.map(withLog));
     const hasDeleted = short.length > 0 && (await this.#reclaim(short, measure));
     if (short.length === 0 || hasDeleted) this.#isExhausted = false;
     if (hasDeleted) disks = await this.#measureDisks(measure, 0);

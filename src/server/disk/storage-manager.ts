@@ -141,6 +141,8 @@ export class StorageManager {
   /** Rejects if the disk fails or the data is damaged, after which the server cannot continue. */
   perform(job: StorageJob): Promise<JobDone> {
     const { snapshots, storage } = this.#options;
+    if (job.kind === "makeLogRoom")
+      return storage.space.makeLogRoom(job.bytes).then((fits) => ({ kind: "logRoomMade", fits }));
     const bytes = job.kind === "installSnapshot" ? job.database.snapshotBytes : 0;
     const isReclaimable =
       job.kind === "installSnapshot" &&
@@ -151,7 +153,7 @@ export class StorageManager {
     );
   }
 
-  async #perform(job: StorageJob): Promise<JobDone> {
+  async #perform(job: Exclude<StorageJob, { kind: "makeLogRoom" }>): Promise<JobDone> {
     await this.#worker.close();
     this.#holeThrough = -1;
     switch (job.kind) {
@@ -177,8 +179,9 @@ export class StorageManager {
   }
 
   async #install(job: StorageJob & { kind: "installSnapshot" }): Promise<JobDone> {
-    const { zxid, database, dropped, isRestore } = job;
+    const { zxid, database, dropped, isRestore, diffBytes } = job;
     const { disk, storage, snapshots } = this.#options;
+    if (diffBytes !== undefined) await this.#admitSnapshot(diffBytes, database.snapshotBytes);
     const files = {
       disk,
       directory: storage.directory,
@@ -207,6 +210,19 @@ export class StorageManager {
     this.#completeFrom = zxid;
     this.#openLog(endsAt(zxid), 0);
     return { kind: "snapshotInstalled", zxid };
+  }
+
+  /** Reports that a snapshot takes the place of a DIFF. @throws Error if it does not fit either */
+  async #admitSnapshot(diffBytes: number, snapshotBytes: number): Promise<void> {
+    const { storage, log } = this.#options;
+    const { logDir, snapDir } = storage.directory;
+    const mib = (bytes: number): string => `${Math.ceil(bytes / 2 ** 20)} MiB`;
+    const cause = `the ${mib(diffBytes)} of txns that this server has missed do not fit in ${logDir}`;
+    if (!(await storage.space.canTake(snapDir, snapshotBytes)))
+      throw new Error(
+        `${cause}, nor does a snapshot of ${mib(snapshotBytes)} in ${snapDir}. Add space, and start the server again`,
+      );
+    log.warn({}, `${cause}, so it saves a snapshot, which ends its history. To keep history, add space`);
   }
 
   async #truncate(zxid: Zxid, drop: Drop): Promise<JobDone> {

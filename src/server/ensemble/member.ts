@@ -130,6 +130,7 @@ function createMachine(
     currentEpoch: epochs.current,
     lastZxid: recovered.lastZxid,
     createDatabase: () => storageFactory.createDatabase(),
+    hasLogRoom: (bytes) => storage.space.hasLogRoom(bytes),
     rng: ports.rng,
     sasl: ClientLogin.of(config.auth, ports.rng),
     startedAt,

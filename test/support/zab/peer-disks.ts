@@ -175,6 +175,8 @@ export class PeerDisks {
         store.log = store.log.filter(({ zxid }) => zxid <= job.zxid);
         return { kind: "recovered", ...this.recover(node) };
       }
+      case "makeLogRoom":
+        return { kind: "logRoomMade", fits: true };
       case "reload":
         return { kind: "recovered", ...this.recover(node) };
     }

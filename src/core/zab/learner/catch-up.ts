@@ -7,7 +7,7 @@ import type { Database } from "../../tree/database.ts";
 import { lastCommitted } from "../lineage/lineage.ts";
 import { encodeAck, PacketType } from "../packets.ts";
 import type { PeerContext } from "../peer-context.ts";
-import type { DroppedTxns, JobDone } from "../peer-io.ts";
+import type { DroppedTxns, JobDone, StorageJob } from "../peer-io.ts";
 import type { RoleEnd, SyncMode } from "../role.ts";
 import { checkSync, joinsOrStaysOut } from "./history-check.ts";
 import type { LeaderLink } from "./leader-link.ts";
@@ -232,7 +232,12 @@ export class CatchUp {
       case "snapshotInstalled":
         this.#databaseIsOnDisk();
         this.#isFullSync = false;
+        this.#proposals.snapshotInstalled();
         this.#finishSync();
+        return true;
+      case "logRoomMade":
+        if (done.fits) this.#finishSync();
+        else this.#installDiff();
         return true;
       default:
         return unreachable(done, "storage job");
@@ -259,7 +264,38 @@ export class CatchUp {
     if (this.#link.phase !== "syncing") this.#acknowledge();
     else if (this.#mayHaveLostCountedAck) this.#awaitCommit(this.#proposals.last);
     else if (this.#isFullSync || this.#mustStoreHistory) this.#install();
-    else this.#finishSync();
+    else this.#storeDiff();
+  }
+
+  /**
+   * Logs the DIFF if it certainly fits on the disk, and otherwise lets the host make room first. A DIFF is logged in one
+   * piece, so no snapshot can make a part of it obsolete meanwhile, and a disk that it had filled would stay full.
+   */
+  #storeDiff(): void {
+    const bytes = this.#link.isLogging ? this.#proposals.committedBytes : 0;
+    if (bytes === 0 || (this.#context.options.hasLogRoom?.(bytes) ?? true)) this.#finishSync();
+    else this.#awaitJob({ kind: "makeLogRoom", bytes });
+  }
+
+  /**
+   * Saves the result of a DIFF that does not fit into the log as a snapshot. That snapshot is this server's own tree and
+   * the DIFF, so it has every local txn, whatever the leader has revealed of its history.
+   */
+  #installDiff(): void {
+    const context = this.#context;
+    const dropped: DroppedTxns = { after: context.lastZxid, evidence: "uncommitted" };
+    const diffBytes = this.#proposals.committedBytes;
+    this.#proposals.applyCommitted();
+    const { lastZxid: zxid, database } = context;
+    this.#awaitJob({ kind: "installSnapshot", zxid, database, dropped, diffBytes });
+  }
+
+  /** Starts a job on which the end of the sync depends. The leader's packets are buffered meanwhile. */
+  #awaitJob(job: StorageJob): void {
+    this.#link.phase = "installing";
+    // The link does not time out while this server waits for its own disk.
+    this.#link.deadlineMs = Number.POSITIVE_INFINITY;
+    this.#context.job(job);
   }
 
   /**
@@ -325,13 +361,10 @@ export class CatchUp {
       this.#finishSync();
       return;
     }
-    this.#link.phase = "installing";
-    // The link does not time out while this server waits for its own disk.
-    this.#link.deadlineMs = Number.POSITIVE_INFINITY;
     // The snapshot replaces the whole local log. Any reconfig that the leader has is in its tree or in NEWLEADER.
     if (this.#isFullSync) this.#dropReconfigAbove(ZXID_ZERO);
     const { lastZxid: zxid, database } = context;
-    context.job({ kind: "installSnapshot", zxid, database, dropped: this.#dropped });
+    this.#awaitJob({ kind: "installSnapshot", zxid, database, dropped: this.#dropped });
   }
 
   /**

@@ -9,8 +9,28 @@ import { encodeAck } from "../packets.ts";
 import type { LoggedEntry, PeerContext } from "../peer-context.ts";
 import type { LeaderLink } from "./leader-link.ts";
 
+/** The log stores each txn with a checksum, a length and an end mark. */
+const RECORD_FRAME_BYTES = 13;
+
 /** Called after a broadcast txn is applied. `leader` is the server id sent with the commit of a reconfig, if any. */
 export type TxnCommitted = (logged: LoggedEntry, leader: number | undefined) => void;
+
+/**
+ * A txn that waits for the end of a sync in its encoded form. Decoded, the parts of a multi take ten times their size,
+ * which the leader's limit for a DIFF does not count.
+ */
+class EncodedEntry implements LoggedEntry {
+  readonly entry: LogEntry;
+
+  constructor(entry: LogEntry) {
+    this.entry = entry;
+  }
+
+  get txn(): LoggedTxn {
+    // `proposed` has already checked these bytes against the limit for a field.
+    return decodeTxn(this.entry.bytes, this.entry.bytes.length);
+  }
+}
 
 /** Tracks the proposals and commits that a learner receives from its leader (quorum-protocol 3.5, 4.4). */
 export class ReceivedProposals {
@@ -22,6 +42,8 @@ export class ReceivedProposals {
   readonly #pending = new Fifo<LoggedEntry>();
   /** During `syncing`: how many proposals at the head of `#pending` are committed. These are logged first. */
   #committed = 0;
+  /** The reconfigs that {@link applyCommitted} has applied, and that are not on disk until the snapshot is. */
+  readonly #unstoredReconfigs: LoggedEntry[] = [];
   /** The last zxid whose acknowledgement has been recorded in the metrics. */
   #ackCounted: Zxid = ZXID_ZERO;
 
@@ -66,7 +88,8 @@ export class ReceivedProposals {
     if (txn.body.type === OpCode.reconfig) this.#context.parseMembership(txn.body.data);
     this.#last = zxid;
     const logged = { txn, entry: { zxid, bytes } };
-    this.#pending.push(logged);
+    const hasParts = txn.body.type === OpCode.multi || txn.body.type === OpCode.closeSession;
+    this.#pending.push(isSyncing && hasParts ? new EncodedEntry(logged.entry) : logged);
     const { counters, summaries } = this.#context.peerStats;
     // Apache counts proposals on followers only, and dashboards sum them over the ensemble.
     if (!this.#link.isObserver) {
@@ -172,15 +195,33 @@ export class ReceivedProposals {
     return next === undefined || next.entry.zxid > zxid;
   }
 
+  /** How much the log grows by the committed txns that the sync has delivered. */
+  get committedBytes(): number {
+    let bytes = 0;
+    for (let at = 0; at < this.#committed; at++)
+      bytes += this.#pending.at(at)!.entry.bytes.length + RECORD_FRAME_BYTES;
+    return bytes;
+  }
+
   /** Applies the committed txns without logging them, at the end of a sync that is saved as a snapshot. */
   applyCommitted(): void {
-    for (; this.#committed > 0; this.#committed--) this.#context.apply(this.#pending.shift()!);
+    for (; this.#committed > 0; this.#committed--) {
+      const { txn, entry } = this.#pending.shift()!;
+      if (txn.body.type === OpCode.reconfig) this.#unstoredReconfigs.push({ txn, entry });
+      this.#context.apply({ txn, entry });
+    }
+  }
+
+  /** Records the reconfigs among the txns of {@link applyCommitted}, which are now durable in a snapshot. */
+  snapshotInstalled(): void {
+    for (const logged of this.#unstoredReconfigs.splice(0)) this.#noteReconfig(logged);
   }
 
   /** Logs and applies the committed txns, at the end of a sync that is not saved as a snapshot. */
   logCommitted(): void {
     for (; this.#committed > 0; this.#committed--) {
-      const logged = this.#pending.shift()!;
+      const { txn, entry } = this.#pending.shift()!;
+      const logged = { txn, entry };
       if (this.#link.isLogging) this.#context.append(logged.entry);
       else this.#context.hasUnlogged = true;
       this.#noteReconfig(logged);
