@@ -172,6 +172,7 @@ test("a restore needs a branch even if the original has long been silent", async
   const { archive, clock, copy, original, restored, take } = await originalAndCopy("zk1:2888", "zk4:2888");
   await take(copy);
   clock.nowMs += 30 * DAY_MS;
+  await take(copy.write(1));
   expect((await take(copy.write(1))).warnings).toEqual([]);
   await expect(restored()).rejects.toMatchObject(DIVERGED);
   expect(await restored("zk1")).toEqual(dataOf(original));

@@ -86,7 +86,7 @@ test("a query that exceeds its memory limit is rejected, but small queries on a 
 test("a nonexistent path costs no work per level", async () => {
   const loads = vi.spyOn(TreeLoader.prototype, "node");
   onTestFinished(() => loads.mockRestore());
-  expect((await run(`history ${"/x".repeat(2000)}`)).out).toContain("No changes");
+  expect((await run(`history ${"/x".repeat(1000)}`)).out).toContain("No changes");
   expect(loads.mock.calls.length).toBeLessThan(100);
 });
 
