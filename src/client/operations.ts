@@ -11,6 +11,7 @@ import {
   Schema,
   string,
 } from "../base/arguments/index.ts";
+import { SYNONYMS } from "../base/arguments/synonyms.ts";
 import { type Data, znodeData, znodePath } from "../protocol/argument-schemas.ts";
 import { expectedVersion, ZNODE } from "./call-options.ts";
 import { creationIssue } from "./create-flags.ts";
@@ -137,17 +138,25 @@ function checkNoReadOptions(call: string, second: unknown): void {
 const WRITE_KINDS = { create: CREATE, set: SET, delete: DELETE, check: CHECK } as const;
 
 export const WRITES: Schema<readonly WriteOp[]> = operations(
+  "multi",
   WRITE_KINDS,
   "made with op.create, op.set, op.delete or op.check",
   { types: ["get", "children"], home: "multiRead" },
 );
 export const READS: Schema<readonly ReadOp[]> = operations(
+  "multiRead",
   { get: GET, children: CHILDREN },
   "made with op.get or op.children",
   { types: ["create", "set", "delete", "check"], home: "multi" },
 );
 
+/** Returns a valid operation as `op` builds it. One that was written by hand may have other libraries' option names. */
+export function normalized(operation: WriteOp): WriteOp {
+  return WRITE_KINDS[operation.type].validate(operation, "multi") as WriteOp;
+}
+
 function operations<T>(
+  call: string,
   descriptions: Readonly<Record<string, Options<Fields>>>,
   expected: string,
   others: { readonly types: readonly unknown[]; readonly home: string },
@@ -162,8 +171,11 @@ function operations<T>(
       return { at: "", problem: `must be ${expected}; op.${provided.type} belongs to ${others.home}` };
     if (description === undefined) return { ...type.issueOf(provided.type)!, at: ".type" };
     const issue = description.issueOf(value);
-    if (issue !== undefined || description !== (CREATE as unknown)) return issue;
-    return creationIssue(provided.path, provided.mode, provided.ttlMs);
+    if (issue !== undefined && !SYNONYMS.some(([name]) => name in value)) return issue;
+    // Only `pick` translates synonyms. It throws if the operation is invalid all the same.
+    const { path, mode, ttlMs } =
+      issue === undefined ? provided : (description.pick(value, call) as Partial<CreateOp>);
+    return description === (CREATE as unknown) ? creationIssue(path, mode, ttlMs) : undefined;
   });
   return listOf(operation, "operations");
 }

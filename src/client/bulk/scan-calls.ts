@@ -18,7 +18,7 @@ import { withChroot } from "../client-paths.ts";
 import { Call } from "../machine/call.ts";
 import type { WriteResult } from "../multi-op.ts";
 import { wireOp, writeResults } from "../multi-op.ts";
-import { op, type WriteOp } from "../operations.ts";
+import { normalized, op, type WriteOp } from "../operations.ts";
 import type { GetResult } from "../types.ts";
 import { NOT_OFFERED } from "./server-offer.ts";
 
@@ -76,7 +76,7 @@ export async function multiIfUnchanged(
   znodes: readonly (ZnodeIdentity & { readonly cversion?: number })[],
   options: CallOptions,
 ): Promise<{ zxid: Zxid; results: WriteResult<WriteOp>[] } | undefined> {
-  const plain = operations.map((each) => wireOp(each, chroot));
+  const plain = operations.map((each) => wireOp(normalized(each), chroot));
   const checks = znodes.map((znode) => statCheck(chroot, znode));
   const call = new Call(OpCode.multi, null, { extra: [...checks, ...plain] });
   // Inside a multi the leader decides a checkStat, so it depends on the offer of the bulk writes.

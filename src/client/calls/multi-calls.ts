@@ -5,7 +5,7 @@ import { CALL, type CallOptions, READ, type ReadOptions } from "../call-options.
 import { attributeError } from "../call-site.ts";
 import { Call } from "../machine/call.ts";
 import { type ReadResults, readResults, type WriteResults, wireOp, writeResults } from "../multi-op.ts";
-import { READS, type ReadOp, WRITES, type WriteOp } from "../operations.ts";
+import { normalized, READS, type ReadOp, WRITES, type WriteOp } from "../operations.ts";
 
 export async function multi<const T extends readonly WriteOp[]>(
   dispatcher: CallDispatcher,
@@ -14,7 +14,7 @@ export async function multi<const T extends readonly WriteOp[]>(
 ): Promise<WriteResults<T>> {
   WRITES.check(operations, "multi", "operations");
   const provided = CALL.validate(options, "multi");
-  const extra = operations.map((operation) => wireOp(operation, dispatcher.chroot));
+  const extra = operations.map((operation) => wireOp(normalized(operation), dispatcher.chroot));
   const call = new Call(OpCode.multi, null, { extra });
   const results = await dispatcher.submit<readonly MultiResult[]>(call, provided);
   try {
