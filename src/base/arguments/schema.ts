@@ -24,7 +24,7 @@ export function mustBe(expected: string, value: unknown, isSecret = false): Issu
 export class Schema<T, P extends Presence = "optional"> {
   /** The description that follows `must be` in messages, such as `a string`. */
   readonly expected: string;
-  /** Validates a value. Returns the issue, or undefined if the value is valid. */
+  /** Validates a value. Returns the issue, or undefined if the value is valid. @internal */
   readonly issueOf: (value: unknown) => Issue | undefined;
   readonly presence: P;
   /** The default value, used when the option is omitted. */
@@ -32,6 +32,7 @@ export class Schema<T, P extends Presence = "optional"> {
   /** A description of the default when it is not a plain value, such as `a random UUID`. */
   readonly fallbackText: string | undefined;
 
+  /** @internal */
   constructor(
     expected: string,
     issueOf: (value: unknown) => Issue | undefined,
@@ -46,22 +47,22 @@ export class Schema<T, P extends Presence = "optional"> {
     this.fallbackText = fallbackText;
   }
 
-  /** Makes the option required. */
+  /** Makes the option required. @internal */
   required(): Schema<T, "required"> {
     return new Schema(this.expected, this.issueOf, "required");
   }
 
-  /** Gives the option a default. If `text` is given, the manual shows it instead of the value. */
+  /** Gives the option a default. If `text` is given, the manual shows it instead of the value. @internal */
   default(value: T, text?: string): Schema<T, "defaulted"> {
     return new Schema(this.expected, this.issueOf, "defaulted", value, text);
   }
 
-  /** Describes in the manual what omitting the option means, without setting a default value. */
+  /** Describes in the manual what omitting the option means, without setting a default value. @internal */
   defaultText(text: string): Schema<T> {
     return new Schema<T>(this.expected, this.issueOf, "optional", undefined, text);
   }
 
-  /** Accepts values of either this schema or `other`. */
+  /** Accepts values of either this schema or `other`. @internal */
   or<U>(other: Schema<U, Presence>): Schema<T | U> {
     const expected = either(this.expected, other.expected);
     return new Schema<T | U>(expected, (value) => {
@@ -75,12 +76,12 @@ export class Schema<T, P extends Presence = "optional"> {
     });
   }
 
-  /** Also accepts null. */
+  /** Also accepts null. @internal */
   orNull(): Schema<T | null> {
     return new Schema<T | null>(this.expected, (value) => (value === null ? undefined : this.issueOf(value)));
   }
 
-  /** Keeps the value out of error messages, which then show only its type. */
+  /** Keeps the value out of error messages, which then show only its type. @internal */
   secret(): Schema<T, P> {
     const issueOf = (value: unknown): Issue | undefined => {
       const issue = this.issueOf(value);
@@ -94,6 +95,7 @@ export class Schema<T, P extends Presence = "optional"> {
    * @param call the function that the user called, such as `create` or `Lock.acquire`
    * @param name the argument's name, such as `path`
    * @throws MisuseError for example `create: path must be a string, not a number (42)`
+   * @internal
    */
   check(value: unknown, call: string, name: string): asserts value is T {
     const issue = this.issueOf(value);
