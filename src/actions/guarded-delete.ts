@@ -234,7 +234,7 @@ function ignoreRejection(error: unknown): undefined {
   if (!isCode(error, ...REJECTIONS)) throw error;
 }
 
-/** Resolves with the zxid of a txn that begins with a counter check, unless an old server omits it. */
+/** Resolves with the zxid of a txn that begins with a counter check, unless the reply has no Stat. */
 async function commit(client: Client, operations: readonly WriteOp[]): Promise<Zxid | undefined> {
   const [first] = await client.multi(operations);
   return first?.type === "create" ? first.stat?.czxid : undefined;

@@ -31,8 +31,7 @@ it("every package file and image tag in the manual and the deployment files has 
 
 it("the engines field, the CI matrix and the image agree with the tested versions of Node.js", () => {
   const majors = NODE_VERSIONS.map((tested) => tested.split(".")[0]);
-  // Programs crash on 21 and before 22.3. Earlier releases ran on all others, which Yarn 1 would refuse if they were missing.
-  expect(engines.node).toBe(`^${NODE_VERSIONS[0]!.replace(/\.0$/, "")} || >=${majors[1]}.3`);
+  expect(engines.node).toBe(`^${NODE_VERSIONS[0]!.replace(/\.0$/, "")} || >=${majors[1]}.12`);
   expect(/^ +node: \[(.*)\]$/m.exec(read(".github/workflows/ci.yml"))?.[1]?.split(", ")).toEqual(majors);
   // The tests of the image and the chart substitute this version for the base image, and I/O threads need it.
   expect(/^FROM node:(\d+)/m.exec(read("deploy/Dockerfile"))?.[1]).toBe(majors.at(-1));

@@ -17,27 +17,14 @@ import { absence } from "./paced-walk.ts";
 
 /** How many children of a parent are read concurrently from a server without scans. A scan's page has about as many. */
 const PLAIN_PAGE_SIZE = 200;
-/** How many parents yield a page in each step. It determines the order of the results, which scripts may compare. */
-const STEP_PARENTS = 8;
 /** Parents are read concurrently as long as their next pages are expected to add up to this many znodes. */
-const READ_AHEAD_ZNODES = STEP_PARENTS * PLAIN_PAGE_SIZE;
+const STEP_ZNODES_MAX = 8 * PLAIN_PAGE_SIZE;
 
 /** A page of the children of `parent`. */
 export interface ScanStep {
   readonly parent: string;
   readonly page: ScanPage;
   readonly isLast: boolean;
-}
-
-/** A parent with pages left. */
-interface Task {
-  /** How many levels below it are wanted. */
-  readonly levels: number;
-  /** The expected size of a page. */
-  readonly pageZnodes: number;
-  readonly pages: AsyncGenerator<ScanStep, undefined>;
-  /** Its next page, once that has been read, and the tasks of that page's partial entries. */
-  next?: { readonly step: ScanStep; readonly subtasks: readonly Task[] } | undefined;
 }
 
 /** Reads subtrees in pages, depth first, so that its memory does not grow with the number of children. */
@@ -60,38 +47,31 @@ export class TreeScan {
   /** Yields the pages of `root` and of all partial entries, each after the page that has its entry. */
   async *steps(root: string, levels: number = Number.POSITIVE_INFINITY): AsyncIterable<ScanStep> {
     const { signal, onProgress } = this.#options;
-    const stack: Task[] = [{ levels, pageZnodes: PLAIN_PAGE_SIZE, pages: this.#pages(root) }];
+    const stack = [{ depth: 1, pageZnodes: PLAIN_PAGE_SIZE, pages: this.#pages(root) }];
     let done = 0;
     while (stack.length > 0) {
       signal.throwIfAborted();
-      if (needsReads(stack)) await Promise.all(upcomingReads(stack).map((task) => this.#read(task)));
-      const tasks = stack.splice(-STEP_PARENTS);
-      stack.push(...tasks.filter(({ next }) => !next!.step.isLast));
-      for (const task of tasks) {
-        const { step, subtasks } = task.next!;
-        task.next = undefined;
-        stack.push(...subtasks);
+      const tasks = takeStep(stack);
+      const steps = await Promise.all(tasks.map(async ({ pages }) => (await pages.next()).value!));
+      stack.push(...tasks.filter((_, at) => !steps[at]!.isLast));
+      for (const [at, step] of steps.entries()) {
         const { entries, rest, denied } = step.page;
-        done += entries.reduce((sum, { znodes }) => sum + znodes, rest.znodes);
+        const depth = tasks[at]!.depth + 1;
+        for (const { name, isPartial, znodes, children } of entries) {
+          done += znodes;
+          if (!isPartial || depth > levels) continue;
+          const pageZnodes = Math.min(1 + children, PLAIN_PAGE_SIZE);
+          stack.push({ depth, pageZnodes, pages: this.#pages(childOf(step.parent, name)) });
+        }
+        done += rest.znodes;
         this.denied.count += denied.count;
         this.denied.paths.push(...denied.paths.slice(0, DENIED_PATHS_MAX - this.denied.paths.length));
         yield step;
       }
       // Counting the total first would stall the server.
       onProgress?.(done, 0);
-      if (needsReads(stack)) await nextTurn();
+      await nextTurn();
     }
-  }
-
-  async #read(task: Task): Promise<void> {
-    const step = (await task.pages.next()).value!;
-    const parents = task.levels > 1 ? step.page.entries.filter(({ isPartial }) => isPartial) : [];
-    const subtasks = parents.map(({ name, children }) => ({
-      levels: task.levels - 1,
-      pageZnodes: Math.min(1 + children, PLAIN_PAGE_SIZE),
-      pages: this.#pages(childOf(step.parent, name)),
-    }));
-    task.next = { step, subtasks };
   }
 
   async *#pages(parent: string): AsyncGenerator<ScanStep, undefined> {
@@ -156,21 +136,10 @@ export class TreeScan {
   }
 }
 
-/** Whether the next step lacks a page. */
-function needsReads(stack: readonly Task[]): boolean {
-  return stack.slice(-STEP_PARENTS).some(({ next }) => next === undefined);
-}
-
-/** The tasks to read now, beginning at the top of the stack. Pages that were read ahead count towards the limit. */
-function upcomingReads(stack: readonly Task[]): Task[] {
-  const upcoming = stack.slice(-READ_AHEAD_ZNODES).reverse();
-  const unread: Task[] = [];
-  let room = READ_AHEAD_ZNODES;
-  for (const task of upcoming) {
-    room -= task.pageZnodes;
-    if (room < 0) break;
-    if (task.next === undefined) unread.push(task);
-    else upcoming.push(...task.next.subtasks.toReversed());
-  }
-  return unread;
+/** Removes the parents of the next step from the top of the stack. */
+function takeStep<Task extends { readonly pageZnodes: number }>(stack: Task[]): Task[] {
+  let start = stack.length;
+  let room = STEP_ZNODES_MAX;
+  while (start > 0 && stack[start - 1]!.pageZnodes <= room) room -= stack[--start]!.pageZnodes;
+  return stack.splice(start);
 }

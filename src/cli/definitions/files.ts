@@ -52,7 +52,6 @@ const log = defineCommand<WithDataDir<LogListingOptions>>({
     {
       syntax: "--since <time>",
       description: `only operations at or after ${POINT_IN_TIME}`,
-      aliases: ["--from"],
     },
     { syntax: "--to <time>", description: "only operations at or before a zxid or a time" },
     {
@@ -92,7 +91,6 @@ const snapshot = defineCommand<WithDataDir<SnapshotListingOptions>>({
     {
       syntax: "--since <time>",
       description: `only znodes last modified at or after ${POINT_IN_TIME}`,
-      aliases: ["--from"],
     },
     { syntax: "--to <time>", description: "only znodes last modified at or before a zxid or a time" },
     { syntax: "--data", description: "also print the data" },

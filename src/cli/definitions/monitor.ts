@@ -7,7 +7,7 @@ import { AUTH_FLAGS, DATA_LOG_DIR_FLAG, JSON_FLAG, SERVER_FLAGS } from "../frame
 import { commaList, repeated, seconds } from "../frame/values.ts";
 import { sessions } from "./sessions.ts";
 
-/** The released way to name the servers. */
+/** Names the servers without a flag. */
 export const SERVERS_ARGUMENT: ArgumentDefinition = {
   syntax: "[servers]",
   description: "the same as --server",

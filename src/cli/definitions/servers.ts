@@ -36,7 +36,6 @@ const server = defineCommand<ServerFlags>({
     {
       syntax: "--data-dir <directory>",
       description: "with --quickstart, the data directory (default: ./data)",
-      aliases: ["--data"],
       complete: "directory",
     },
     {
@@ -74,7 +73,6 @@ const ensemble = defineCommand<EnsembleFlags>({
       syntax: "--data-dir <directory>",
       description: "the parent of the servers' directories; created at the first start",
       default: "./data-ensemble",
-      aliases: ["--dir"],
       complete: "directory",
     },
     {
@@ -118,6 +116,7 @@ const check = defineCommand<{ strict?: boolean; configDir?: string; accept: stri
     {
       syntax: "--config-dir <directory>",
       description: "the configuration directory",
+      // The install.sh that `apply` has left on the hosts uses this spelling.
       aliases: ["--config"],
       complete: "directory",
     },

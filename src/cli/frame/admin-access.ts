@@ -72,13 +72,10 @@ async function ownMemberUrl(
 }
 
 /**
- * The AdminServer on this machine's default port, if the command line names no server and one responds there. `backup`
- * and `restore` were released with that default, and a script must not turn to another server after an upgrade.
+ * The AdminServer on this machine's default port, if the command line names no server and one responds there. With it,
+ * `backup` and `restore` need no flag on a server's own host, whatever its client port is.
  */
-export async function releasedDefaultAdmin(
-  flags: AdminFlags,
-  variables: Variables,
-): Promise<string | undefined> {
+export async function localAdmin(flags: AdminFlags, variables: Variables): Promise<string | undefined> {
   if ((flags.admin ?? flags.server) !== undefined || variables.MENAGERIE_SERVER) return undefined;
   const tls = tlsFilesOf(flags, variables);
   const url = `${tls === undefined ? "http" : "https"}://127.0.0.1:${DEFAULT_PORT}/commands`;

@@ -36,7 +36,7 @@ export interface FlagDefinition {
   readonly choices?: readonly string[];
   /** Converts the value, or throws an Error that says what is valid. `values.ts` has the common ones. */
   readonly parse?: (text: string, previous: never) => unknown;
-  /** Released spellings, such as `-server`. They work, but help and completion leave them out. */
+  /** Other spellings. They work, but help and completion leave them out. */
   readonly aliases?: readonly string[];
   /** The flags that cannot be combined with this one, in camel case. */
   readonly conflicts?: readonly string[];
@@ -81,11 +81,6 @@ export interface CommandDefinition<Flags = never> {
   readonly args?: readonly ArgumentDefinition[];
   /** What follows `--`, such as the command of `lock`. It is never parsed. */
   readonly trailing?: ArgumentDefinition;
-  /**
-   * For a command that was released without `trailing`: whether `--` begins it, given the flags and arguments before.
-   * Otherwise `--` only ends the flags.
-   */
-  readonly hasTrailing?: (words: readonly string[]) => boolean;
   readonly flags?: readonly FlagDefinition[];
   /** Whole command lines, each with an optional `  # comment`. A test parses them. */
   readonly examples: readonly string[];
@@ -96,8 +91,6 @@ export interface CommandDefinition<Flags = never> {
   readonly usageExitCode?: number;
   /** The command imitates a program of Apache's and parses `args` itself, so `flags` only describe it. */
   readonly emulatesApache?: boolean;
-  /** Surplus arguments reach the command. Only for read-only commands that were released that way. */
-  readonly allowsSurplusArgs?: boolean;
   /**
    * Resolves with the exit code, or throws a `CliError` or an error of the client or of an action. It must load its
    * code with `import()`, because every start of a server loads all definitions.

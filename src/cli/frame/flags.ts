@@ -31,7 +31,6 @@ export const SERVER_FLAGS: readonly FlagDefinition[] = [
   {
     syntax: "--server <servers>",
     description: `client addresses, such as zk1:2181,zk2:2181 (default: $MENAGERIE_SERVER or ${DEFAULT_SERVER})`,
-    aliases: ["-server"],
     parse: nonEmpty,
   },
   { syntax: "--tls", description: "use TLS; implied by --ca and --cert (default: $MENAGERIE_TLS)" },

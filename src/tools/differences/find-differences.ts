@@ -20,9 +20,6 @@ export const ACCEPT_ADVICE = "If you can do without a feature, pass the name in 
 
 const ROWS = Object.values(DIFFERENCES).flat();
 
-/** Differences that no longer exist. Scripts may still accept them. */
-const FORMER_IDS = ["directional-stores", "metrics-port-shared"];
-
 /** The names of all detectors. */
 export const DIFFERENCE_IDS: readonly string[] = [...new Set(ROWS.map(({ check }) => check.id))];
 
@@ -59,7 +56,7 @@ export async function differencesBeyondStart(
 
 /** The message for an `--accept` with an unknown name, or undefined. */
 export function acceptError(accepted: readonly string[]): string | undefined {
-  const unknown = accepted.find((id) => ![...DIFFERENCE_IDS, ...FORMER_IDS].includes(id));
+  const unknown = accepted.find((id) => !DIFFERENCE_IDS.includes(id));
   if (unknown === undefined) return undefined;
   return `--accept: there is no difference "${unknown}". Use the name in brackets at the end of its message.`;
 }

@@ -337,11 +337,9 @@ test.each([
   });
 });
 
-test("-- still ends the flags of export and watch", async () => {
-  const root = await world.plant();
-  expect(JSON.parse((await menagerie("export", "--", root)).out).root).toBe(root);
-  expect(JSON.parse((await menagerie("export", root, "--", "-")).out).root).toBe(root);
-  expect((await menagerie("watch", "--", "/a//b")).err).toContain("/a//b");
+test("an export as JSON rejects a command after --", async () => {
+  const { code, out, err } = await menagerie("export", await world.plant(), "--", "out.json");
+  expect([code, out, err]).toEqual([1, "", expect.stringContaining("needs --dir and --watch")]);
 });
 
 test("export --watch outlasts an outage and a failing command, and excludes a second export", async () => {

@@ -9,7 +9,6 @@ import {
   derivedCases,
   type FlagCases,
   longNamesOf,
-  WITHOUT_EFFECT,
 } from "../../support/cli/flag-cases.ts";
 import { type FlagServers, startFlagServers } from "../../support/cli/flag-servers.ts";
 import { FlagWorld } from "../../support/cli/flag-world.ts";
@@ -60,7 +59,7 @@ test("every flag has a case, and every case has a flag", () => {
 for (const { name, flags, cases } of commands) {
   const effective = flags.flatMap((flag) => {
     const flagCase = cases[flag as `-${string}`];
-    return flagCase === undefined || flagCase === WITHOUT_EFFECT ? [] : [{ flag, flagCase }];
+    return flagCase === undefined ? [] : [{ flag, flagCase }];
   });
   if (effective.length === 0) continue;
   describe(`menagerie ${name}`, () => {

@@ -106,7 +106,6 @@ test.each<[string, string, string?]>([
   ["get P --data-dir D --data-log-dir D/missing", "--data-log-dir: there is no directory"],
   ["get P --data-dir D", "has no snapshots and no logs"],
   ["get P --at --json", "--at needs a value"],
-  ["get P extra --at now", '"extra" is one argument too many'],
   ["get P/missing --at now", "Node does not exist: P/missing", "NONODE"],
   ["diff P", "--from is missing\nUsage: diff"],
   ["undo", "An argument is missing\nUsage: undo"],
@@ -192,9 +191,13 @@ test("an ephemeral znode is marked in a tree, and is not copied", () =>
     expect((await run("copy P/lock P/c")).err).toContain("P/lock is ephemeral");
   }));
 
-test("surplus arguments of a read are ignored with a notice", () =>
+test("a surplus argument of a read is a usage error", () =>
   withTree(async (run) =>
-    expect(await run("get P/a x y")).toEqual({ code: 0, out: "one\n", err: "Ignored: x y\n" }),
+    expect(await run("get P/a x")).toEqual({
+      code: 1,
+      out: "",
+      err: expect.stringContaining("too many arguments"),
+    }),
   ));
 
 test("binary data is followed by a line break before its Stat, and export escapes what a terminal would obey", () =>

@@ -18,14 +18,11 @@ export interface CommandCases {
   readonly pollsAdmin?: boolean;
   /** For a `line` that runs until it is stopped: makes it connect, given its first line of output. */
   readonly whileRunning?: (t: FlagWorld, out: string) => Promise<unknown>;
-  readonly [flag: `-${string}`]: FlagCase | typeof WITHOUT_EFFECT;
+  readonly [flag: `-${string}`]: FlagCase;
 }
 
 /** By the command's name, such as `acl set`. */
 export type FlagCases = Readonly<Record<string, CommandCases>>;
-
-/** For a flag that is accepted only because a release accepted it. */
-export const WITHOUT_EFFECT = "without effect";
 
 /** The long names of a command's flags. */
 export function longNamesOf({ flags = [] }: CommandDefinition): string[] {

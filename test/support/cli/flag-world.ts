@@ -27,6 +27,8 @@ let worlds = 0;
 
 interface RunOptions {
   readonly input?: string;
+  /** What the user answers to each question. Without it, nobody can be asked. */
+  readonly answer?: string;
   readonly variables?: Record<string, string>;
   /** Standard input and output are a terminal, whose user presses q after the first screen with this text. */
   readonly terminal?: { readonly quitsAt?: string };
@@ -100,7 +102,7 @@ export class FlagWorld {
   }
 
   /** Starts a command in this process. It is stopped at the end of the case. */
-  start(line: string, { input = "s3cr3t\n", variables, terminal }: RunOptions = {}) {
+  start(line: string, { input = "s3cr3t\n", answer, variables, terminal }: RunOptions = {}) {
     const text = { out: "", err: "" };
     const before = new Set<unknown>(SIGNALS.flatMap((signal) => process.listeners(signal)));
     const listeners = (signal: NodeJS.Signals) =>
@@ -118,6 +120,7 @@ export class FlagWorld {
       },
       output: { out: (more) => (text.out += more), err: (more) => (text.err += more) },
       readInput: async () => Buffer.from(input),
+      prompt: async () => (answer === undefined ? undefined : async () => answer),
     })
       .then(({ code }) => ({ code, ...text }))
       .finally(() => {

@@ -2,7 +2,7 @@ import { isPartial } from "../../../backup/backup-archive.ts";
 import { BackupRejectedError, isRejection } from "../../../backup/backup-rejected-error.ts";
 import { type Branch, branchesOf, mayBeSame } from "../../../backup/branches.ts";
 import type { Checkpoint } from "../../../backup/checkpoint.ts";
-import { adminAccessOf, releasedDefaultAdmin } from "../../frame/admin-access.ts";
+import { adminAccessOf, localAdmin } from "../../frame/admin-access.ts";
 import type { BackupContext } from "./backup-context.ts";
 import { RemoteServer } from "./remote-server.ts";
 
@@ -66,7 +66,7 @@ export async function findLeader(context: BackupContext): Promise<RemoteServer> 
 }
 
 async function serversOf({ flags, variables = {} }: BackupContext): Promise<RemoteServer[]> {
-  const admin = flags.admin ?? (await releasedDefaultAdmin(flags, variables));
+  const admin = flags.admin ?? (await localAdmin(flags, variables));
   const { urls, identity } = await adminAccessOf({ ...flags, admin }, variables);
   return urls.map((url) => new RemoteServer(url, identity));
 }

@@ -1,3 +1,4 @@
+import { counted } from "../../../base/text.ts";
 import { logNames, pathIn, snapshotNames } from "../../../storage/directory/file-names.ts";
 import { historyStartMs } from "../../../storage/history-start.ts";
 import { filesFrom } from "../../../storage/log/log-reader.ts";
@@ -55,8 +56,4 @@ export async function keptReport(
 
 function filesText({ snapshots, logs }: { snapshots: number; logs: number }): string {
   return `${counted(snapshots, "snapshot")} and ${counted(logs, "log")}`;
-}
-
-function counted(count: number, noun: string): string {
-  return `${count} ${noun}${count === 1 ? "" : "s"}`;
 }

@@ -50,7 +50,7 @@ export async function importCommand(invocation: Invocation<ImportCommandFlags>):
     listing === undefined ? [] : await ignoredFileWarnings(listing, invocation.variables);
   if (listing?.files.length === 0) sourceWarnings.push(`There is no file in ${args[0]}`);
   let hasDrift = false;
-  // Released scripts expect the import of a file to print only its summary.
+  // An export file may have a great many znodes, so its plain import prints only the summary.
   const isSummaryOnly = listing === undefined && !flags.prune && !flags.exitCode;
   const prompt = await invocation.prompt();
   await withSession(invocation, async (context) => {

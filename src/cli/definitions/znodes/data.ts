@@ -1,4 +1,5 @@
 import type { ExportDirectoryFlags } from "../../commands/znodes/export-directory.ts";
+import { CliError } from "../../frame/cli-error.ts";
 import { type ArgumentDefinition, defineCommand, type FlagDefinition } from "../../frame/definition.ts";
 import { CONNECTION_FLAGS, POINT_IN_TIME, SESSION_FLAGS, type SessionFlags } from "../../frame/flags.ts";
 import { nonEmpty, wholeNumber } from "../../frame/values.ts";
@@ -21,11 +22,6 @@ const LINEARIZABLE_FLAG: FlagDefinition = {
   description: "include every write that any server has already acknowledged",
   conflicts: ["at"],
 };
-const RELEASED_WATCH_FLAG: FlagDefinition = {
-  syntax: "-w",
-  description: "has no effect, because the session ends with the command",
-  isHidden: true,
-};
 const COMMAND: ArgumentDefinition = {
   syntax: "[command...]",
   description: "a program and its arguments",
@@ -40,7 +36,6 @@ const get = historyCommand("get", {
   details:
     "Text is followed by a line break. Binary data reaches a pipe or a file unchanged, and control characters are escaped on a terminal.",
   args: [PATH],
-  allowsSurplusArgs: true,
   flags: [
     STAT_FLAG,
     { syntax: "-b, --base64", description: "print the data as base64" },
@@ -51,7 +46,6 @@ const get = historyCommand("get", {
       conflicts: ["stat", "base64", "hex", "json"],
     },
     LINEARIZABLE_FLAG,
-    RELEASED_WATCH_FLAG,
     AT_FLAG,
   ],
   examples: ["menagerie get /config/app", 'menagerie get /config/app --at "1h ago" --json'],
@@ -61,13 +55,11 @@ const ls = historyCommand("ls", {
   group: "data",
   summary: "list the children of a znode",
   args: [ROOT],
-  allowsSurplusArgs: true,
   flags: [
     STAT_FLAG,
     { syntax: "-R, --recursive", description: "list the whole subtree, one path per line" },
     { syntax: "-1, --one-per-line", description: "list one name per line" },
     LINEARIZABLE_FLAG,
-    RELEASED_WATCH_FLAG,
     AT_FLAG,
   ],
   examples: ["menagerie ls /", "menagerie ls -R /config"],
@@ -77,7 +69,6 @@ const tree = historyCommand("tree", {
   group: "data",
   summary: "draw a subtree",
   args: [ROOT],
-  allowsSurplusArgs: true,
   flags: [
     { syntax: "-L, --levels <count>", description: "descend at most this many levels" },
     { syntax: "-s, --stat", description: "also print sizes and versions" },
@@ -94,9 +85,7 @@ const exportJson = historyCommand("export", {
     PATH,
     { syntax: "[file]", description: "the output file (default, or -: standard output)", complete: "file" },
   ],
-  allowsSurplusArgs: true,
   trailing: COMMAND,
-  hasTrailing: (words) => words.includes("--dir") || words.includes("--watch"),
   flags: [
     {
       syntax: "--dir <directory>",
@@ -120,9 +109,10 @@ const exportJson = historyCommand("export", {
 const exportTree = defineCommand<ExportDirectoryFlags>({
   ...exportJson,
   async run(invocation) {
-    if (invocation.flags.dir === undefined && !invocation.flags.watch)
-      return exportJson.run!(invocation as never);
-    return (await import("../../commands/znodes/export-directory.ts")).exportDirectory(invocation);
+    if (invocation.flags.dir !== undefined || invocation.flags.watch)
+      return (await import("../../commands/znodes/export-directory.ts")).exportDirectory(invocation);
+    if (invocation.trailing.length > 0) throw new CliError("A command after -- needs --dir and --watch.");
+    return exportJson.run!(invocation as never);
   },
 });
 
@@ -145,7 +135,6 @@ const watch = defineCommand<SessionFlags & { recursive?: boolean; data?: boolean
   details: COMMAND_DETAILS,
   args: [PATH],
   trailing: COMMAND,
-  hasTrailing: (words) => words.some((word) => word.startsWith("/")),
   flags: [
     { syntax: "-R, --recursive", description: "include all descendants" },
     { syntax: "-d, --data", description: "also print the data, as read just after the change" },

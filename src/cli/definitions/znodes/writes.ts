@@ -116,7 +116,6 @@ export const remove = defineCommand<DeleteFlags>({
     {
       syntax: "-R, --recursive",
       description: "also delete all descendants",
-      aliases: ["-r"],
       conflicts: ["ifVersion"],
     },
     versionFlag("the data"),
@@ -214,7 +213,7 @@ export const importTree = defineCommand<ImportCommandFlags>({
 });
 
 /** `--to-server` and its relatives, which describe the destination of a copy. */
-const DESTINATION_FLAGS = [...SERVER_FLAGS, ...AUTH_FLAGS].map(({ syntax, aliases: _, ...flag }) => ({
+const DESTINATION_FLAGS = [...SERVER_FLAGS, ...AUTH_FLAGS].map(({ syntax, ...flag }) => ({
   ...flag,
   syntax: syntax.replace("--", "--to-"),
   description: `${syntax.split(" ")[0]} for the destination`,

@@ -127,8 +127,8 @@ export default {
     async "--no-guess"(t) {
       for (const name of ["a", "b"]) await t.ok(`create ${t.path}/${name}`);
       for (const name of ["a", "b"]) await t.ok(`delete ${t.path}/${name}`);
-      const { code } = await t.run(`undo ${t.path} --yes --no-guess`);
-      expect([code, await t.zk.countDescendants(t.path)]).toEqual([1, 0]);
+      const { code, err } = await t.run(`undo ${t.path} --no-guess`, { answer: "q" });
+      expect([code, err]).toEqual([1, expect.stringContaining(`menagerie undo ${t.path}/a`)]);
     },
     async "--txn"(t) {
       await t.zk.create(`${t.path}/a`);

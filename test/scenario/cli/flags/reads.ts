@@ -2,7 +2,7 @@ import { expect } from "vitest";
 import { OpCode } from "../../../../src/protocol/opcode.ts";
 import { zxidText } from "../../../../src/protocol/zxid.ts";
 import { filesIn } from "../../../support/cli/directories.ts";
-import { type FlagCase, type FlagCases, WITHOUT_EFFECT } from "../../../support/cli/flag-cases.ts";
+import type { FlagCase, FlagCases } from "../../../support/cli/flag-cases.ts";
 import type { FlagWorld } from "../../../support/cli/flag-world.ts";
 import { framesOf } from "../../../support/cli/recording-relay.ts";
 import { until } from "../../../support/until.ts";
@@ -54,7 +54,6 @@ export default {
     "--hex": prints("get --hex", /64 61 74 61/),
     "--raw": prints("get --raw", /^data$/),
     "--linearizable": syncsFirst("get"),
-    "-w": WITHOUT_EFFECT,
     "--at": readsThePast("get"),
   },
   ls: {
@@ -63,7 +62,6 @@ export default {
     "--recursive": prints("ls --recursive", /^PATH\nPATH\/a\nPATH\/b\nPATH\/a\/deep\n$/),
     "--one-per-line": prints("ls --one-per-line", /^a\nb\n$/),
     "--linearizable": syncsFirst("ls"),
-    "-w": WITHOUT_EFFECT,
     "--at": readsThePast("ls"),
   },
   tree: {

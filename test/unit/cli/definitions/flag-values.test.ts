@@ -41,9 +41,9 @@ test.each(
     "migrate plan --config a,b --config-file c": { configFile: ["a,b", "c"] },
     "migrate run plan --steps 0": { steps: 0, settle: 10 },
     "history / --audit-log a,b --audit-log c --last 0": { auditLog: ["a,b", "c"], last: 0 },
-    "server -Da=1,2 -Db=3 --data x": { define: ["a=1,2", "b=3"], dataDir: "x" },
+    "server -Da=1,2 -Db=3 --data-dir x": { define: ["a=1,2", "b=3"], dataDir: "x" },
     "get / --auth a:1,2 --auth b:3": { auth: ["a:1,2", "b:3"] },
-    "copy / --to-auth a:1 --to-auth b:2 -server x": { toAuth: ["a:1", "b:2"], server: "x" },
+    "copy / --to-auth a:1 --to-auth b:2 --server x": { toAuth: ["a:1", "b:2"], server: "x" },
     "apps --registry /a,b --registry /c": { registry: ["/a,b", "/c"] },
     "dashboard --allow-host a --allow-host b": { allowHost: ["a", "b"], address: "127.0.0.1" },
     "lock /a --wait 0 --kill-after 0": { wait: 0, killAfter: 0, sessionTimeout: 15, waitFor: "output" },
@@ -94,7 +94,7 @@ test.each([
   "member remove --above 0",
   "once /a --skip-exit-code 256",
   "set /a -c -v 0",
-  "delete /a -r -v 0",
+  "delete /a -R -v 0",
   "acl set /a x -R -v 0",
   "create /a -c -s",
   "create /a -c --ttl 1",
@@ -122,6 +122,6 @@ test.each(["status", "top", "doctor", "rollout", "apps", "migrate plan", "migrat
 );
 
 test("a value after = is kept whole, and a missing one is an error", async () => {
-  expect((await parsed("server --data=a\nb")).flags).toMatchObject({ dataDir: "a\nb" });
-  expect(await parsed("server --data")).toEqual({ code: 1 });
+  expect((await parsed("server --data-dir=a\nb")).flags).toMatchObject({ dataDir: "a\nb" });
+  expect(await parsed("server --data-dir")).toEqual({ code: 1 });
 });

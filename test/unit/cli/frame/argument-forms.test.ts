@@ -77,7 +77,7 @@ test.each(["ann ", " ann", "#ann", "a:n", "a\tn", ""])("passwd rejects the name 
   expect(printed.err).toContain("cannot be a user");
 });
 
-test.each(["--since", "--from"])("snapshot %s includes its bound", async (flag) => {
+test("snapshot --since includes its bound", async () => {
   const database = newDatabase();
   for (const zxid of [1, 2, 3]) database.applyTxn(logged(zxid, createBody(`/n${zxid}`)), NO_CHANGE_SINK);
   const directory = directoryWith({
@@ -88,6 +88,6 @@ test.each(["--since", "--from"])("snapshot %s includes its bound", async (flag) 
     printed += bytes;
     return bytes.length;
   });
-  await runMenagerie(["snapshot", directory, flag, "0x2"]);
+  await runMenagerie(["snapshot", directory, "--since", "0x2"]);
   expect(printed.match(/\/n\d/g)).toEqual(["/n2", "/n3"]);
 });

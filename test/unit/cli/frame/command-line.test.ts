@@ -48,7 +48,6 @@ const TOOL: CommandDefinition = {
     command("read", {
       group: "data",
       args: [{ syntax: "[path]", description: "" }],
-      allowsSurplusArgs: true,
     }),
     command("legacy", { group: "other", emulatesApache: true }),
     command("store", {
@@ -88,7 +87,7 @@ test.each<[string, object]>([
   ],
   ["wrap -- --json x", { trailing: ["--json", "x"] }],
   ["read", {}],
-  ["read -- -a b", { args: ["-a", "b"] }],
+  ["read -- -a", { args: ["-a"] }],
   ["legacy -x -- y", { args: ["-x", "--", "y"] }],
   ["store", { name: "list" }],
   ["store --json", { name: "list", flags: { json: true } }],

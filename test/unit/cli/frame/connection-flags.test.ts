@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
 import { doctorTarget } from "../../../../src/cli/commands/monitor/doctor.ts";
-import { adminAccessOf, releasedDefaultAdmin } from "../../../../src/cli/frame/admin-access.ts";
+import { adminAccessOf, localAdmin } from "../../../../src/cli/frame/admin-access.ts";
 import { connectOptionsOf, tlsFilesOf } from "../../../../src/cli/frame/connection.ts";
 import { adminListOf, serversOf } from "../../../../src/cli/frame/members.ts";
 import { TestCa } from "../../../support/security/test-ca.ts";
@@ -60,7 +60,7 @@ test("the environment names the server, the credentials and the client's propert
   expect((await adminAccessOf({ admin: "81" }, variables)).urls.join()).toBe("https://a:81/commands");
   expect(connectOptionsOf({}, variables)).toMatchObject({ tls: {}, auth: [{ auth: "a:b" }] });
   expect([serversOf(undefined, {}, variables), serversOf("b:2", {}, variables)]).toEqual(["a:1", "b:2"]);
-  expect(await releasedDefaultAdmin({}, { ...variables, MENAGERIE_TLS: "invalid" })).toBeUndefined();
+  expect(await localAdmin({}, { ...variables, MENAGERIE_TLS: "invalid" })).toBeUndefined();
   expect(await adminListOf("a:1", { admin: "none" }, variables)).toBe("none");
   const secure = "zookeeper.client.secure=true";
   for (const each of [{ MENAGERIE_CLIENT_CONFIGURATION: fileWith(secure) }, { JVMFLAGS: `-D${secure}` }])

@@ -57,17 +57,18 @@ test.each(commandsOf(PROGRAM))(
 );
 
 test.each([
-  ["server --quickstart --data d", { dataDir: "d" }],
-  ["ensemble 3 --dir=d", { dataDir: "d" }],
   ["check --config d", { configDir: "d" }],
   ["migrate plan a:1 --config f --config g", { configFile: ["f", "g"] }],
-  ["get -server a:1 -sw /a", { server: "a:1", stat: true }],
-  ["log d --from 0x2", { since: "0x2" }],
   ["backup --json list d", { json: true }],
-  ["set /a --file -server", { file: "-server" }],
-])("the command line %s keeps its meaning", async (line, flags) => {
+  ["migrate plan --config --config", { configFile: ["--config"] }],
+])("the command line %s is understood", async (line, flags) => {
   expect(await parse(`menagerie ${line}`)).toMatchObject({ code: 0, flags });
 });
+
+test.each(["get /a /b", "get -w /a", "get -server a:1 /a", "ls -server a:1", "log d --from 0x2"])(
+  "the command line %s is a usage error",
+  async (line) => expect((await parse(`menagerie ${line}`)).code).toBe(1),
+);
 
 test.each([
   "set /a b --sever x",

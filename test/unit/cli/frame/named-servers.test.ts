@@ -5,7 +5,7 @@ import http from "node:http";
 import https from "node:https";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { releasedDefaultAdmin } from "../../../../src/cli/frame/admin-access.ts";
+import { localAdmin } from "../../../../src/cli/frame/admin-access.ts";
 import { commandHint } from "../../../../src/cli/frame/command-hint.ts";
 import { credentialsOf, transportOptionsOf } from "../../../../src/cli/frame/connection.ts";
 import { namedServers } from "../../../../src/cli/frame/members.ts";
@@ -71,5 +71,5 @@ test.each([
       protocols.push(protocol);
       throw new Error("refused");
     });
-  expect([await releasedDefaultAdmin(flags, variables), protocols]).toEqual([undefined, expected]);
+  expect([await localAdmin(flags, variables), protocols]).toEqual([undefined, expected]);
 });

@@ -150,7 +150,7 @@ test("revoke warns of a deleted folder whose key is not recorded", async () => {
   expect(output.match(/\w+ is not recorded/g)).toEqual(["old is not recorded"]);
 });
 
-test("revoke succeeds with a warning for an inaccessible folder whose key is not recorded", async () => {
+test("revoke fails, and revokes what it can, for an inaccessible folder whose key is not recorded", async () => {
   const site = await FakeSite.start();
   await site.menagerie("ensemble", "certs client old");
   forgetKeys(site, "ensemble");
@@ -159,7 +159,7 @@ test("revoke succeeds with a warning for an inaccessible folder whose key is not
   // Permissions do not stop root, but a link to itself makes both stat and open fail for every user.
   rmSync(path);
   symlinkSync(path, path);
-  expect(await site.menagerie("ensemble", "certs revoke old")).toContain("old cannot be read");
+  expect(await site.menagerie("ensemble", "certs revoke old", 2)).toContain("old cannot be read");
   await site.menagerie("ensemble", "apply --yes");
   expect(site.admits("tls", keyStore)).toBe(false);
 });

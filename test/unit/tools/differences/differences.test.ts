@@ -304,7 +304,7 @@ it("accepts certificates with one usage in separate stores, and the names of for
     "client.pem": build("zk1", { issuer: dialers, host: "zk1" }).store,
     "dialers.pem": dialers.pem,
   };
-  const { codes, texts } = await verdicts(files, ["directional-stores", "metrics-port-shared"]);
+  const { codes, texts } = await verdicts(files);
   expect(codes, texts.join()).toEqual([0, 0, 0]);
   expect((await verdicts({ ...files, "dialers.pem": servers.pem })).texts[0]).toContain("rejects a peer");
 });
@@ -442,7 +442,7 @@ it("a failed environment file blocks a migration, and a notice does not", async 
 });
 
 it("scripts may still accept former differences", () => {
-  expect(acceptError(["directional-stores", "metrics-port-shared", ...DIFFERENCE_IDS])).toBeUndefined();
+  expect(acceptError(DIFFERENCE_IDS)).toBeUndefined();
   expect(acceptError(["jmx-port", "jmx"])).toContain('"jmx"');
 });
 

@@ -218,11 +218,12 @@ function revoke(call: Call): void {
     for (const [folders, names] of issuers) folders.register.reserveSerialNumbers(names);
   const validBefore = issuers.map(([folders]) => validNamesIn(folders));
   const [path] = issuers.map(([folders, names]) => folders.revoke(names));
-  // An inaccessible folder is only a warning, because released scripts go on to `apply` after it.
+  const isKeyUnknown = (folders: CertificateFolders, name: string): boolean =>
+    !folders.register.issuedTo(name).some(({ keyId }) => keyId);
   const unreadable = issuers.flatMap(([folders, names]) =>
     folders
       .recordHolders()
-      .filter((name) => names.includes(name) && folders.has(name))
+      .filter((name) => names.includes(name) && (folders.has(name) || isKeyUnknown(folders, name)))
       .map((name) => join(folders.directory, name)),
   );
   for (const name of args)
@@ -235,11 +236,9 @@ function revoke(call: Call): void {
   }
   for (const [folders, names] of issuers)
     for (const name of names)
-      if (!folders.has(name) && !folders.register.issuedTo(name).some(({ keyId }) => keyId))
+      if (!folders.has(name) && isKeyUnknown(folders, name) && !folders.recordHolders().includes(name))
         print(
-          folders.recordHolders().includes(name)
-            ? `Warning: ${unreadableText(join(folders.directory, name))}`
-            : `Warning: the key of ${name} is not recorded, so another copy of this CA can still renew it. Revoke it in every copy.`,
+          `Warning: the key of ${name} is not recorded, so another copy of this CA can still renew it. Revoke it in every copy.`,
         );
   if (args.length === 0)
     print("No name was given, so nothing was revoked. The list has only earlier revocations.");

@@ -178,14 +178,6 @@ describe("the plan of an undo", () => {
     ]);
   });
 
-  test("warns of a sequence counter that the server did not report", async () => {
-    const notesFor = async (parent: object, ...more: object[]) =>
-      (await run("undo 0x5", {}, [creating("/q", parent), creating("/q/0000000001"), ...more])).err.join();
-    expect(await notesFor({})).toContain("too old to report the sequence counter of /q,");
-    expect(await notesFor({ mode: "container" })).toBe(VERSIONS);
-    expect(await notesFor({}, counterOf("/q", 2))).not.toContain("too old");
-  });
-
   test("sums up each type of line, except as JSON", async () => {
     const lines = [
       ...many(101, (path) => ({ type: "skipped", path, reason: "ephemeral" })),
