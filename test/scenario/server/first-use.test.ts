@@ -41,7 +41,7 @@ async function start(args: readonly string[], ...signs: RegExp[]) {
 
 const quickstart = (data: string, ...args: string[]) =>
   start(
-    ["server", "--quickstart", "--port", "0", "--admin-port", "0", "--data", data, ...args],
+    ["server", "--quickstart", "--port", "0", "--admin-port", "0", "--data-dir", data, ...args],
     /open ports/,
   );
 

@@ -79,7 +79,7 @@ test.each([
   ["get /config --at 4", "Node does not exist: /config at 0x4"],
   ["get /config --at 0xffff", "There is no zxid 0xffff yet"],
   ["get /config --at noon", "neither a zxid nor a time"],
-  ["get /config --at", "--at needs a value"],
+  ["get /config --at=", "--at needs a value"],
   ["undo /config --from=", "--from needs a value"],
   ["diff --to 3", "--from is missing"],
   ["undo 0x4 /a --from 1", "one argument too many"],
