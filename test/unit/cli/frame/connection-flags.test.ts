@@ -14,7 +14,7 @@ import { TestCa } from "../../../support/security/test-ca.ts";
 const directory = mkdtempSync(join(tmpdir(), "menagerie-flags-"));
 afterAll(() => rmSync(directory, { recursive: true }));
 
-function fileWith(text: string): string {
+function fileWith(text: string | Uint8Array): string {
   const path = join(directory, randomUUID());
   writeFileSync(path, text);
   return path;
@@ -38,6 +38,15 @@ test.each<[Record<string, string>, Record<string, string> | undefined]>([
 ])("the environment asks for TLS (%#)", (variables, pem) => {
   const files = tlsFilesOf({}, variables);
   expect(files && { ca: files.ca, cert: files.cert, key: files.key }).toEqual(pem && contents(pem));
+});
+
+test("credentials that are not UTF-8 are refused, but a file may contain U+FFFD itself", () => {
+  const authOf = (text: string | Uint8Array) => connectOptionsOf({ authFile: fileWith(text) }, {}).auth;
+  expect(() => authOf(Buffer.from("ann:s3cr3té", "latin1"))).toThrow("is not UTF-8");
+  expect(() => connectOptionsOf({}, { MENAGERIE_AUTH: "ann:s3cr3t\ufffd" })).toThrow(
+    "MENAGERIE_AUTH is not UTF-8",
+  );
+  expect(authOf("ann:s3cr3t\ufffd")).toEqual([{ scheme: "digest", auth: "ann:s3cr3t\ufffd" }]);
 });
 
 test("a session gets every credential, and an AdminServer the last one, or else the certificate", async () => {
