@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
-import { loadConfig } from "../../src/config/load.ts";
+import { loadSettings } from "../../src/config/load.ts";
 import { resolveConfig } from "../../src/config/resolve/resolve-config.ts";
 import { allOptions } from "../../src/config/schema.ts";
 import { parseJvmFlags, readSettings } from "../../src/config/settings.ts";
@@ -34,7 +34,9 @@ describe("conf/zoo_sample.cfg", () => {
   const sample = join(ROOT, "conf/zoo_sample.cfg");
 
   test("is a valid configuration", () => {
-    const config = loadConfig(sample);
+    // The machine may have a data directory of its own at that path.
+    const sources = { configFile: sample, settings: loadSettings(sample), flags: parseJvmFlags([]) };
+    const config = resolveConfig({ ...sources, readFile: () => undefined });
     expect(config.notices).toEqual([]);
     expect([config.clients.port, config.sessions.tickTimeMs, config.files.dataDir]).toEqual([
       2181,

@@ -19,7 +19,7 @@ beforeAll(async () => {
   adminPorts = [await freePort(), await freePort(), await freePort()];
   ensemble = await InProcessEnsemble.create(3, {
     "admin.enableServer": "true",
-    "admin.trustLocalCallers": "true",
+    "admin.httpApi": "readOnly",
     "admin.serverAddress": "127.0.0.1",
     "admin.memberUrls": adminPorts.map((port, at) => `${at + 1}=http://127.0.0.1:${port}`).join(","),
     "4lw.commands.whitelist": "srvr",
