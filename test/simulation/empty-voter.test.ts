@@ -351,15 +351,19 @@ describe("after a lost disk", () => {
       expect(await site.outcome(ALL, "/late")).toBe("serves");
     }));
 
-  it("the wait ends if the absent voter starts with an empty directory", () =>
-    Site.run({}, async (site) => {
-      await site.loseDisks([], [2, 3]);
-      site.start(1, 2);
-      expect(await site.outcome([1, 2])).toBe("waits for 3");
-      site.start(3);
-      expect(await site.outcome(ALL, "/late")).toBe("serves");
-      expect(ALL.map((sid) => site.member(sid).peer!.safety)).toEqual([undefined, undefined, undefined]);
-    }));
+  it.each(["true", "false"])(
+    "the wait ends if the absent voter starts empty, with db.autocreate=%s",
+    (value) =>
+      Site.run({}, async (site) => {
+        await site.loseDisks([], [2, 3]);
+        site.start(1, 2);
+        expect(await site.outcome([1, 2])).toBe("waits for 3");
+        site.configure([3], [...linesOf(ALL), `db.autocreate=${value}`]);
+        site.start(3);
+        expect(await site.outcome(ALL, "/late")).toBe("serves");
+        expect(ALL.map((sid) => site.member(sid).peer!.safety)).toEqual([undefined, undefined, undefined]);
+      }),
+  );
 
   // The holder has recorded only a session as committed, so it joins, and asks for a snapshot without naming its last txn.
   it.each(range(0, 11).flatMap((seed) => [0, 150].map((diskMs) => ({ seed, diskMs }))))(

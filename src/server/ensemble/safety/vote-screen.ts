@@ -22,7 +22,7 @@ import { aheadOfEnsemble, isRejected, otherEnsemble, relationOf } from "../../..
 import type { NotificationReceived } from "../../../core/zab/peer-io.ts";
 import { JuteError, JuteReader } from "../../../protocol/jute-reader.ts";
 import { JuteWriter } from "../../../protocol/jute-writer.ts";
-import { counterOf, ZXID_NONE, type Zxid, zxidText } from "../../../protocol/zxid.ts";
+import { counterOf, ZXID_NONE, ZXID_ZERO, type Zxid, zxidText } from "../../../protocol/zxid.ts";
 import { type RepairContext, validityTicks } from "../repair/repair-context.ts";
 import { asVersion1, claimIn, type RepairMessage, withRepairMessage } from "../repair/repair-wire.ts";
 
@@ -312,6 +312,10 @@ export class VoteScreen {
     const { sid } = sender.history;
     this.#senders.set(sid, sender);
     machine.lineage!.announced.set(sid, sender.history);
+    const { currentEpoch, isGuessed, lastZxid } = sender.history;
+    if (sender.vote.state === "looking" && !isGuessed && currentEpoch === 0 && lastZxid <= ZXID_ZERO)
+      machine.lineage!.seenEmptyAtMs.set(sid, this.#context.ports.clock.now().elapsedMs);
+    else machine.lineage!.seenEmptyAtMs.delete(sid);
     if (!before?.isIgnored && sender.vote.leader !== machine.sid && this.#isApart(sender)) {
       ports.log.warn(
         {},
