@@ -109,6 +109,7 @@ forceSync: {"booleans":{"true":"yes","false":"no"}}
 forward_learner_requests_to_commit_processor_disabled: {}
 fsync.warningthresholdms: {"pattern":"^([+-]?([0-9]+|(0[xX]|#)[0-9a-fA-F]+))?$","min":0,"max":9007199254740991,"allowed":"a whole number (0 or more ms)"}
 globalOutstandingLimit: {"pattern":"^([+-]?([0-9]+|(0[xX]|#)[0-9a-fA-F]+))?$","min":1,"max":2147483647,"allowed":"a whole number (1 or more requests)"}
+history.admitAllClients: {}
 history.keep: {}
 history.recordClients: {}
 initLimit: {"pattern":"^([+-]?[0-9]+)$","min":0,"max":2147483647,"allowed":"a whole number (0 or more ticks)"}
