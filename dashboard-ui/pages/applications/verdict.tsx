@@ -3,6 +3,7 @@ import type { Application, Coverage } from "../../../src/applications/types.ts";
 import { gapsOf, verdictOf } from "../../../src/applications/wording.ts";
 import { Icon } from "../../components/icon.tsx";
 import { Text } from "../../components/links.tsx";
+import { withCommands } from "../../components/states.tsx";
 import type { Polled } from "../../state/use-poll.ts";
 import { timeOfDay } from "../../values/format.ts";
 import type { Search } from "./use-search.ts";
@@ -29,11 +30,7 @@ export function SearchVerdict({
       <Icon name={tone} />
       <div>
         <h2>{title}</h2>
-        {failure && (
-          <p>
-            <Text>{failure.message}</Text>
-          </p>
-        )}
+        {failure && <p>{withCommands(failure.message)}</p>}
         {failure && value && <p>The last search was at {timeOfDay(value.timeMs)}.</p>}
         {coverage &&
           [...warnings.map((text) => `${text}.`), ...gapsOf(coverage)].map((gap) => (

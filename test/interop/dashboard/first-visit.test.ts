@@ -15,7 +15,9 @@ test("with default settings, a visitor sees the server's state, and signs in to 
     },
   });
   const run = (line: string) =>
-    runMenagerie([...line.split(" "), "--server", server.address], { readInput: async () => Buffer.from("s3cr3t\n") });
+    runMenagerie([...line.split(" "), "--server", server.address], {
+      readInput: async () => Buffer.from("s3cr3t\n"),
+    });
   for (const line of ["init-admin root", "create /colour blue", "set /colour green"])
     expect((await run(line)).code).toBe(0);
   const browser = await launchChromium();
