@@ -403,6 +403,10 @@ test("unfiltered traffic shows only the paths whose parent the visitor may list"
     total,
     clients: [],
     sessions: [],
+    errors: [],
+    error_paths: [],
+    error_clients: [],
+    limited: [],
     paths: [path, `${path}/a`].map((path) => ({ ...total, path })),
   };
   const monitor = {
