@@ -365,6 +365,16 @@ describe("after a lost disk", () => {
       }),
   );
 
+  it("a holder that returns ends the wait long before initLimit", () =>
+    Site.run({ settings: ["initLimit=200"] }, async (site) => {
+      await site.loseDisks([1], [2]);
+      site.start(1, 2);
+      expect(await site.outcome([1, 2])).toBe("waits for 3");
+      site.start(3);
+      expect(await site.serve(ALL, 2000)).toBe(true);
+      expect(site.lacks("/late")).toBe(false);
+    }));
+
   // The holder has recorded only a session as committed, so it joins, and asks for a snapshot without naming its last txn.
   it.each(range(0, 11).flatMap((seed) => [0, 150].map((diskMs) => ({ seed, diskMs }))))(
     "the write of a holder that returns during the wait is served (%j)",
