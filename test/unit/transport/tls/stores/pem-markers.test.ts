@@ -73,6 +73,11 @@ test.each<[what: string, bundle: string, problem: string]>([
     "its certificate number 2 has OpenSSL's",
   ],
   [
+    "a rejected CA whose label lacks TRUSTED",
+    a + withSettings(b, der.tagged(0, SERVERS)).replaceAll("TRUSTED ", ""),
+    "its certificate number 2 has OpenSSL's",
+  ],
+  [
     "a CA that is trusted only for mail",
     withSettings(a, der.sequence(MAIL)),
     "its certificate number 1 has OpenSSL's",
