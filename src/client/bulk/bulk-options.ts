@@ -49,10 +49,7 @@ export const DELETE_ALL = options({
   requireReadable: boolean.default(false),
   /** The most znodes that one txn deletes. Default: 500. */
   batchSize: integer({ from: 1, to: 1000 }).default(500),
-  /**
-   * The version that every znode of the subtree must have. They are deleted one by one, leaves first, until one has
-   * another version. To check only the root, and beforehand, use `delete` with `recursive`. Default: any.
-   */
+  /** The version that the root must have. It is checked once, before anything is deleted. Default: any. */
   version: expectedVersion,
   ...CALL.fields,
 });

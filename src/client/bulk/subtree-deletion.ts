@@ -30,8 +30,6 @@ export class SubtreeDeletion {
   readonly #context: CallContext;
   readonly #options: CallOptions;
   readonly #settings: Settings;
-  /** Whether every znode must have a given version. Only single deletes check that. */
-  readonly #isVersioned: boolean;
   #deleted = 0;
   #total = 0;
 
@@ -39,7 +37,6 @@ export class SubtreeDeletion {
     this.#context = context;
     this.#options = options;
     this.#settings = settings;
-    this.#isVersioned = settings.version !== undefined;
   }
 
   async run(root: string): Promise<void> {
@@ -55,8 +52,9 @@ export class SubtreeDeletion {
 
   async #run(root: string): Promise<void> {
     if (root === "/") throw new MisuseError('deleteAll("/") is refused: delete the children individually');
-    const { dryRun, onProgress } = this.#settings;
-    if (!dryRun && !this.#isVersioned && (await this.#removeAtomically(root))) return;
+    const { dryRun, onProgress, version } = this.#settings;
+    if (version !== undefined && (await this.#checkVersion(root, version))) return this.#count(1);
+    if (!dryRun && (await this.#removeAtomically(root))) return;
     for (let round = 1; ; round++) {
       let subtree: Subtree;
       try {
@@ -70,6 +68,25 @@ export class SubtreeDeletion {
       const notEmpty = await this.#deleteLevels(root, subtree);
       if (notEmpty === undefined) return;
       if (round === ROUNDS_MAX) throw notEmpty;
+    }
+  }
+
+  /**
+   * Compares the root's version. Where possible a delete does that, because the server checks the
+   * version before the children, and a leaf then goes in the same txn. Resolves with true if the root is deleted.
+   */
+  async #checkVersion(root: string, version: number): Promise<boolean> {
+    const { client } = this.#context;
+    const { dryRun, requireReadable } = this.#settings;
+    if (dryRun || requireReadable)
+      await client.multi([{ type: "check", path: root, version }], this.#options);
+    if (dryRun) return false;
+    try {
+      await client.delete(root, { ...this.#options, version });
+      return true;
+    } catch (error) {
+      if (isCode(error, "NOTEMPTY")) return false;
+      throw error;
     }
   }
 
@@ -91,7 +108,7 @@ export class SubtreeDeletion {
     const { guard } = this.#settings;
     for (const batch of requestBatches(this.#context, paths, guard?.bytes)) {
       if (guard) await guard.check();
-      const isDone = batch.length > 1 && !this.#isVersioned && (await this.#deleteTogether(batch));
+      const isDone = batch.length > 1 && (await this.#deleteTogether(batch));
       notEmpty = isDone ? undefined : await this.#deleteSingly(batch);
     }
     return notEmpty;
@@ -127,9 +144,9 @@ export class SubtreeDeletion {
   /** Deletes znodes in one txn. */
   async #write(paths: readonly string[]): Promise<unknown> {
     const { client } = this.#context;
-    const { guard, version } = this.#settings;
+    const { guard } = this.#settings;
     if (guard && (await guard.delete(paths))) return;
-    if (paths.length === 1) return client.delete(paths[0]!, { ...this.#options, version });
+    if (paths.length === 1) return client.delete(paths[0]!, this.#options);
     return client.multi(
       paths.map((path) => ({ type: "delete", path }) as const),
       this.#options,

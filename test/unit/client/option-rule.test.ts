@@ -199,6 +199,19 @@ describe("other objects as options", () => {
     await zk.delete(path, last);
   });
 
+  it.each([{}, { dryRun: true }, { requireReadable: true }])(
+    "deleteAll with %j compares a Stat with the root alone, before it deletes anything",
+    async (options) => {
+      await zk.createAll(`${path}/a/leaf`);
+      const { stat: stale } = await zk.get(path);
+      const stat = await zk.set(path, "newer");
+      await expect(zk.deleteAll(path, { ...stale, ...options })).rejects.toMatchObject(BAD_VERSION);
+      expect(await zk.countDescendants(path)).toBe(2);
+      await zk.deleteAll(path, { ...stat, ...options });
+      expect((await zk.exists(path)) !== null).toBe("dryRun" in options);
+    },
+  );
+
   it("a hold supplies its signal", async () => {
     const holder = await server.connect();
     const holds = [
