@@ -200,12 +200,20 @@ describe("undo PATH beside a worker", () => {
     return { root, queue, finishJobs, state };
   }
 
-  test("restores the subtree and no job if a job was finished just before", async () => {
-    const { root, finishJobs, state } = await shop();
-    await finishJobs(1);
-    await anyone.deleteAll(root);
-    expect([(await menagerie("undo", root, "--yes")).code, await state()]).toEqual([0, [true, 0]]);
-  });
+  test.each([
+    [1, 0],
+    [5, 0],
+    [5, 2],
+  ])(
+    "prints a command that restores the subtree and no job if %i jobs were finished before, and %i since",
+    async (before, since) => {
+      const { root, finishJobs, state } = await shop();
+      await finishJobs(before);
+      await anyone.deleteAll(root);
+      await finishJobs(since);
+      expect([(await undoFirstListed(root)).code, await state()]).toEqual([0, [true, 0]]);
+    },
+  );
 
   test("and if another worker had just started a job again", async () => {
     const app = await shop();
@@ -218,7 +226,7 @@ describe("undo PATH beside a worker", () => {
     await recordStart(other, { path, stat });
     await zk.delete(finished.path);
     await anyone.deleteAll(app.root);
-    expect((await menagerie("undo", app.root, "--yes")).code).toBe(0);
+    expect((await undoFirstListed(app.root)).code).toBe(0);
     expect([await size(path), await size(finished.path)]).toEqual([1, 0]);
   });
 
@@ -226,7 +234,6 @@ describe("undo PATH beside a worker", () => {
     "restores the subtree and no job if %i jobs were finished since",
     async (count) => {
       const { root, finishJobs, state } = await shop();
-      await finishJobs(5);
       await anyone.deleteAll(root);
       await finishJobs(count);
       expect([(await menagerie("undo", root, "--yes")).code, await state()]).toEqual([0, [true, 0]]);

@@ -174,11 +174,26 @@ test("a first attempt that has removed only a job's child is not taken for a fin
   expect(await namesIn(path)).toBe("input");
 });
 
+test.each(["--yes", "--yes --no-guess"])(
+  "%s refuses to leave out a first attempt that has deleted only sequential znodes",
+  async (flags) => {
+    await zk.createAll("/app/db", { data: "settings" });
+    for (let count = 0; count < 3; count++) await zk.create("/app/job-", { mode: "persistent-sequential" });
+    const names = await namesIn("/app");
+    for (const name of names.split(" ").slice(1, 3)) await zk.delete(`/app/${name}`);
+    await run("delete -R /app");
+    const { code, err } = await run(`undo /app ${flags}`);
+    expect([code, await namesIn("/")]).toEqual([1, "zookeeper"]);
+    await runMenagerie(commandsIn(err).at(-1)!);
+    expect(await namesIn("/app")).toBe(names);
+  },
+);
+
 test("a certain undo ends with the finished jobs that it has left out", async () => {
   await zk.createAll("/app/db", { data: "settings" });
-  await zk.delete((await zk.create("/app/job-", { mode: "persistent-sequential" })).path);
   await run("delete -R /app");
-  expect((await run("undo /app --yes")).out).toMatch(/2 changes\. Left out: 1 finished job\.\n$/);
+  await zk.delete((await zk.createAll("/app/job-", { mode: "persistent-sequential" })).path);
+  expect((await run("undo /app --yes")).out).toMatch(/Undone with .* Left out: 1 finished job\.\n$/);
 });
 
 test("finished jobs do not crowd a refusal", async () => {

@@ -1,7 +1,6 @@
 // Judges what `undo PATH` has made of a scenario.
-import { parentOf } from "../../../../src/protocol/path.ts";
 import type { runMenagerie } from "../../cli/run-menagerie.ts";
-import { type Losses, QUEUE, Scenario, type Tree } from "./scenario.ts";
+import { type Losses, Scenario, type Tree } from "./scenario.ts";
 
 /** What an attempt has done. `refused` means a failure that has changed nothing. */
 export interface Attempt {
@@ -75,17 +74,9 @@ function faultsOf(losses: Losses, before: Tree, after: Tree, isPartial: boolean)
 }
 
 /** Whether the faults fall under the limits in docs/reference/history.md, because another story has the same log. */
-export function isWithinLimits({ scenario, losses }: Round, faults: readonly string[]): boolean {
-  const { how, target, isOneShell } = scenario.story;
+export function isWithinLimits({ scenario }: Round, faults: readonly string[]): boolean {
   // One session made a deliberate deletion and the mistake within seconds, like a recursive delete in several steps.
-  if (isOneShell && scenario.justBefore.some((path) => faults.includes(`revived ${path}`)))
+  if (scenario.story.isOneShell && scenario.justBefore.some((path) => faults.includes(`revived ${path}`)))
     return !faults.some((fault) => fault.startsWith("damaged"));
-  const isExcused = (fault: string): boolean => {
-    const [kind, path = ""] = fault.split(" ");
-    // One session removed jobs one by one, and another the rest at once, like a worker before a recursive delete.
-    const isLikeWork =
-      !isOneShell && how === "two attempts" && target !== "backlog" && parentOf(path) === QUEUE;
-    return kind === "missing" && isLikeWork && losses.get(path)!.isFirstAttempt;
-  };
-  return faults.every(isExcused);
+  return faults.length === 0;
 }

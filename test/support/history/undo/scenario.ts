@@ -23,7 +23,6 @@ export interface Loss {
   readonly values: readonly (string | undefined)[];
   /** Whether it may stay missing, as one that was created during the deletion does. */
   readonly isOptional: boolean;
-  readonly isFirstAttempt: boolean;
 }
 
 export type Losses = ReadonlyMap<string, Loss>;
@@ -293,13 +292,12 @@ export class Scenario implements AsyncDisposable {
     const { pick, chance } = this.#random;
     const atStart = await this.tree();
     const losses = new Map<string, Loss>();
-    const record = (znode: Znode, isFirstAttempt: boolean): void => {
+    const record = (znode: Znode): void => {
       const { path, value } = znode;
       if (this.#counts(znode) && !losses.has(path))
         losses.set(path, {
           values: [value, atStart.get(path) ?? value],
           isOptional: !atStart.has(path),
-          isFirstAttempt,
         });
     };
     const victims = async () =>
@@ -309,7 +307,7 @@ export class Scenario implements AsyncDisposable {
       if (all.length === 0) return;
       const deletes = all.map(({ path }) => ({ type: "delete", path }) as const);
       await this.#asOperator((zk) => (target === "backlog" ? zk.multi(deletes) : zk.deleteAll(top)));
-      for (const each of all) record(each, false);
+      for (const each of all) record(each);
     };
     if (how === "delete" || how === "deleteall") return atOnce().then(() => losses);
     const all = await victims();
@@ -321,7 +319,7 @@ export class Scenario implements AsyncDisposable {
         // Like any recursive delete, it also removes the children that have appeared meanwhile.
         for (const each of await this.#read(path)) {
           await withSession((zk) => zk.delete(each.path));
-          record(each, stops);
+          record(each);
         }
       }
     };
