@@ -1,5 +1,5 @@
 // A super user can run admin commands on the client port, which reaches an AdminServer that listens only on loopback.
-// They travel in the frames of history queries. Older servers reply with an error line.
+// They travel in the frames of history queries.
 
 /** The `ask` of such a query. Its `command` is a name with parameters, as in `top_traffic?limit=5`. */
 export const ADMIN_QUERY = "adminCommand";

@@ -1,4 +1,4 @@
-// Never add a code: older clients throw on unknown ones. `npm run docs` generates the manual's table from the comments.
+// Never add a code: Java's client throws on unknown ones. `npm run docs` builds the manual's table from the comments.
 
 /** The error codes of replies, numbered as in Java's `KeeperException.Code` (client-protocol 4.1). */
 export const ErrorCode = {

@@ -89,7 +89,7 @@ export interface StepLine extends BeforeAndAfter {
   readonly parent?: Pick<HistoricalStatJson, "czxid" | "aversion">;
 }
 
-/** The sequence counter that a znode had before it was deleted, for an undo. Older clients print it as a note. */
+/** The sequence counter that a znode had before it was deleted, for an undo. */
 export interface CounterNote {
   readonly type: "note";
   readonly text: string;

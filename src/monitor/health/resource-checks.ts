@@ -319,7 +319,6 @@ function expiry(
 ): Pick<Check<ResourceFacts>, "find" | "alerts"> {
   const noticeMs = stage === "expired" ? 0 : NOTICE_MS;
   const subject = `The ${gauge.replace("_expiry_time", "").replace("_", " ")}`;
-  // Earlier releases lack this gauge.
   const warning = gauge.replace("_expiry_", "_warning_");
   const unlessEarly = stage === "expired" ? "" : ` unless ${warning} > time()`;
   return {

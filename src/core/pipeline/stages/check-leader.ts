@@ -11,7 +11,7 @@ import type { Stage } from "../stage.ts";
 
 /**
  * Rejects bulk writes with UNIMPLEMENTED under a leader that has not announced them. An Apache leader would never
- * reply to such a request, and an earlier Menagerie release would drop this server's link.
+ * reply to such a request.
  */
 export class CheckLeader implements Stage {
   readonly #context: Context;

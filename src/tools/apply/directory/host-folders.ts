@@ -158,7 +158,7 @@ function revocationSettings(plan: EnsemblePlan, host: PlannedServer): string[] {
   return AUTHORITIES.map((authority) => revocationSetting(pathsOf(plan, host).configDir, authority));
 }
 
-/** Sends hosts their certificates with the host script, for programs that were written before `apply`. */
+/** Sends hosts their certificates with the host script, for an installation without `apply`. */
 export function updateScript(plan: EnsemblePlan): string {
   if (isLoopback(plan.hosts[0]!.name))
     return '#!/bin/sh\necho "The servers on this machine use their files in place."\n';

@@ -117,7 +117,7 @@ test("a query cannot be opened twice under one number", async () => {
   await expect(send(1, 1, "open")).rejects.toThrow("already open");
 });
 
-test("an older client's query ends with its feed", async () => {
+test("a query that a client of 0.10.0 has sent as a feed ends with that feed", async () => {
   const [machine, close] = [newMachine({ connections: new Map([[1, coreConnection()]]) }), vi.fn()];
   const wire = new WireFeeds(
     adminContext().hub,
