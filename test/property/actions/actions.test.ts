@@ -276,12 +276,11 @@ const PROPERTIES: Record<string, (run: ActionRun) => Promise<void>> = {
     };
     await expectNoTxn(() => undo(run.client(false), { dryRun: true }));
     const result = await settled(undo(run.client(), { yes: true }, run.controller.signal));
-    // If a first attempt looks like finished jobs, the undo refuses, and its last command reverts both attempts.
+    // If another session has made a first attempt, the undo refuses, and its last command reverts both attempts.
     const isUnclear = String(result).includes("unclear which deletion");
     if (result instanceof Error) {
       const restored = [...(await run.read()).keys()].filter((path) => before.has(path)).length;
-      if (isUnclear)
-        expect([restored, result.message]).toEqual([0, expect.stringContaining("A finished job")]);
+      if (isUnclear) expect([restored, result.message]).toEqual([0, expect.stringContaining("2 sessions")]);
       else expectExact(run, result, restored, run.touched.size + Number(run.scenario.variant));
       if (run.scenario.rule?.effect === "write=nobody") return expect(restored).toBe(0);
       const [, from, to] = /.*--from (\w+) --to (\w+)/s.exec(result.message) ?? [];
