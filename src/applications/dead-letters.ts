@@ -2,8 +2,7 @@ import { isUtf8 } from "node:buffer";
 import { ActionError } from "../actions/action-error.ts";
 import { forEachInParallel } from "../base/concurrency.ts";
 import { bufferOf } from "../base/decode-text.ts";
-import type { ACL, Client } from "../client/index.ts";
-import { ignoreCode } from "../protocol/is-code.ts";
+import type { Client } from "../client/index.ts";
 import { childOf } from "../protocol/path.ts";
 import { DeadLetters } from "../recipes/queues/dead-letters.ts";
 import {
@@ -90,9 +89,7 @@ export async function repairDeadLetters(
   const letters = new DeadLetters(client, queue, new ValueFormat({}));
   const repair = async (id: string): Promise<boolean> => {
     const deadline = new Deadline(`the ${action} of ${id}`, { deadlineMs: REPAIR_DEADLINE_MS });
-    if (action === "discard") return letters.remove(id, false, deadline);
-    const acl = await aclOf(client, childOf(childOf(queue, QUEUE_ZNODES.dead), id));
-    return acl !== undefined && letters.remove(id, true, deadline, acl);
+    return letters.remove(id, action === "retry", deadline);
   };
   const errors: unknown[] = [];
   let denial: unknown;
@@ -109,14 +106,6 @@ export async function repairDeadLetters(
   await forEachInParallel(new Set(ids), repairUnlessStopped, REPAIRS_MAX);
   if (errors.length > 0) throw errors[0];
   if (denial !== undefined) throw denial;
-}
-
-/** The new job gets the ACL that a worker gave its dead letter. An operator's default ACL would open it to everyone. */
-async function aclOf(client: Client, path: string): Promise<readonly ACL[] | undefined> {
-  const acl = (await client.getAcl(path).catch(ignoreCode("NONODE")))?.acl;
-  if (acl?.some(({ id }) => id.scheme === "digest" && id.id?.endsWith(":x")))
-    throw new ActionError(`A retry copies the ACL of ${path}, which needs the admin permission.`, "NOAUTH");
-  return acl;
 }
 
 async function list(source: Source, queue: string): Promise<{ dead: Znode | undefined; ids: string[] }> {

@@ -1,8 +1,11 @@
-import { type ACL, type Client, type KeeperError, op, zxidToHex } from "../../client/index.ts";
-import { isCode } from "../../protocol/is-code.ts";
+import { type ACL, type Client, KeeperError, op, Perms, zxidToHex } from "../../client/index.ts";
+import { ErrorCode } from "../../protocol/error-code.ts";
+import { ignoreCode, isCode } from "../../protocol/is-code.ts";
 import { childOf, nameOf } from "../../protocol/path.ts";
+import { ZXID_NONE } from "../../protocol/zxid.ts";
 import type { Deadline } from "../shared/deadline.ts";
 import { failureText } from "../shared/failure-text.ts";
+import { retryAcrossSessions } from "../shared/retry.ts";
 import type { ValueFormat } from "../shared/value-format.ts";
 import { retryWrite, sendWrite } from "../shared/writes.ts";
 import { childrenIfExists, ensurePersistent, mapCalls, readIfExists } from "../shared/znode-calls.ts";
@@ -41,7 +44,7 @@ export class DeadLetters<T> {
     this.#format = format;
   }
 
-  /** Resolves with false if the item is no longer ours. */
+  /** The dead letter gets the job's ACL. Resolves with false if the item is no longer ours. */
   async add(
     item: TakenItem<unknown>,
     attempts: number,
@@ -49,11 +52,16 @@ export class DeadLetters<T> {
     deadline: Deadline,
   ): Promise<boolean> {
     await ensurePersistent(this.#client, this.#path, deadline);
+    const acl = (await this.#aclOf(item.path, deadline))?.map(withChildren);
+    if (acl === undefined) return false;
     // An entry's name is used again if `entries` is deleted, but its czxid is not.
     const path = childOf(this.#path, `${nameOf(item.path)}-${zxidToHex(item.stat.czxid)}`);
     const message = failureText(error);
-    const failure = op.create(childOf(path, FAILURE), { data: JSON.stringify({ attempts, error: message }) });
-    return item.consumeWith([op.create(path, { data: item.data }), failure], deadline);
+    const failure = op.create(childOf(path, FAILURE), {
+      data: JSON.stringify({ attempts, error: message }),
+      acl,
+    });
+    return item.consumeWith([op.create(path, { data: item.data, acl }), failure], deadline);
   }
 
   async list(deadline: Deadline): Promise<DeadLetter<T>[]> {
@@ -65,22 +73,16 @@ export class DeadLetters<T> {
       .sort((a, b) => a.failedAtMs - b.failedAtMs || (a.id < b.id ? -1 : 1));
   }
 
-  /**
-   * Removes a dead letter, and with `isRetried` appends it to the queue. Resolves with false if there is none.
-   * @param acl that of the new job, instead of the client's default
-   */
-  async remove(
-    given: string,
-    isRetried: boolean,
-    deadline: Deadline,
-    acl?: readonly ACL[],
-  ): Promise<boolean> {
+  /** Removes a dead letter, and with `isRetried` appends it to the queue with its ACL. Resolves with false if there is none. */
+  async remove(given: string, isRetried: boolean, deadline: Deadline): Promise<boolean> {
     const id = JOB_ID.test(given) ? await this.#latestOf(given, deadline) : given;
     const prefix = DEAD_LETTER_ID.exec(id)?.[1];
     if (prefix === undefined) return false;
     const path = childOf(this.#path, id);
     const stored = await readIfExists(this.#client, path, deadline);
     if (stored === undefined) return false;
+    const acl = isRetried ? await this.#aclOf(path, deadline) : undefined;
+    if (isRetried && acl === undefined) return false;
     const entry = op.create(childOf(this.#entries, prefix), {
       data: stored.data,
       mode: "persistent-sequential",
@@ -103,6 +105,23 @@ export class DeadLetters<T> {
     });
   }
 
+  /** Resolves with an ACL that can be copied, or with undefined if the znode is gone. */
+  async #aclOf(path: string, deadline: Deadline): Promise<readonly ACL[] | undefined> {
+    const read = () => this.#client.getAcl(path, deadline.options);
+    const acl = (await retryAcrossSessions(this.#client, read, deadline).catch(ignoreCode("NONODE")))?.acl;
+    // The server masks password hashes for a client without the admin permission.
+    if (!acl?.some(({ id }) => id.scheme === "digest" && id.id?.endsWith(":x"))) return acl;
+    const hint = "it keeps its ACL when it moves, and copying that ACL needs the admin permission";
+    throw new KeeperError({
+      code: "NOAUTH",
+      codeNumber: ErrorCode.NOAUTH,
+      path,
+      op: "getACL",
+      zxid: ZXID_NONE,
+      hint,
+    });
+  }
+
   /** Resolves with the id of a job's dead letter, or with "" if it has none. */
   async #latestOf(jobId: string, deadline: Deadline): Promise<string> {
     const listed = (await childrenIfExists(this.#client, this.#path, deadline)) ?? [];
@@ -121,6 +140,11 @@ export class DeadLetters<T> {
     const value = await deadline.until(unlessInvalid(() => this.#format.decode(path, data)));
     return { id, value, data, attempts, error, failedAtMs: stored.stat.ctime };
   }
+}
+
+/** A dead letter has its failure as a child, which those who may write the job must be able to create and delete. */
+function withChildren({ perms, id }: ACL): ACL {
+  return { perms: (perms & Perms.write) === 0 ? perms : perms | Perms.create | Perms.delete, id };
 }
 
 /** One damaged znode must not hide the other dead letters. */

@@ -1,10 +1,7 @@
 import { expect, test, vi } from "vitest";
-import { DeadLetters } from "../../../../src/recipes/queues/dead-letters.ts";
 import { parseFailure } from "../../../../src/recipes/queues/worker-layout.ts";
 import { WorkerQueue } from "../../../../src/recipes/queues/worker-queue.ts";
-import { Deadline } from "../../../../src/recipes/shared/deadline.ts";
 import { failureText } from "../../../../src/recipes/shared/failure-text.ts";
-import { ValueFormat } from "../../../../src/recipes/shared/value-format.ts";
 import { utf8 } from "../../../../src/recipes/shared/znode-path.ts";
 import { beforeCall } from "../../../support/clients/before-call.ts";
 import { keeperError } from "../../../support/clients/replies.ts";
@@ -43,12 +40,11 @@ test("a job's id means its latest letter", async () => {
   expect([await queue.discard(JOB), await queue.size()]).toEqual([false, 0]);
 });
 
-test("a retry creates the queue again, and keeps the priority and the given ACL", async () => {
-  const { zk } = await start("a");
+test("a retry creates the queue again, and keeps the priority and the ACL", async () => {
+  const { zk, queue } = await start("a");
   const acl = [{ perms: 17, id: { scheme: "world", id: "anyone" } }];
-  expect(
-    await new DeadLetters(zk, "/q", new ValueFormat({})).remove(JOB, true, new Deadline("retry"), acl),
-  ).toBe(true);
+  await zk.setAcl(`/q/dead/${JOB}-a`, acl);
+  expect(await queue.retry(JOB)).toBe(true);
   expect(await zk.getAcl("/q/entries/entry-007-0000000000")).toMatchObject({ acl });
 });
 
