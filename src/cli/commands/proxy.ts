@@ -9,6 +9,8 @@ import {
   parseServerList,
   type ServerAddress,
 } from "../../client/connect-string.ts";
+import { AbortedError } from "../../client/errors.ts";
+import type { ConnectOptions } from "../../client/options.ts";
 import { type ProxyCredentials, SessionProxy } from "../../proxy/proxy.ts";
 import { ProcessLog } from "../../server/logging/process-log.ts";
 import { machineMemoryBytes } from "../../server/memory/machine-memory.ts";
@@ -20,6 +22,7 @@ import { cannotListen } from "../../transport/sockets/listen.ts";
 import { CliError, CliExit } from "../frame/cli-error.ts";
 import { connectOptionsOf, requireUsableTls, serverOf } from "../frame/connection.ts";
 import type { Invocation } from "../frame/definition.ts";
+import { refuseInheritedAdministrator } from "../frame/lent-credentials.ts";
 import type { ProxyFlags } from "../frame/proxy-flags.ts";
 import type { Variables } from "../installation/script-environment.ts";
 import { processOutput } from "../print/output.ts";
@@ -57,12 +60,17 @@ export async function proxy({ flags, variables, output }: Invocation<ProxyFlags>
   const signalled = new Promise<string>((resolve) => {
     for (const signal of serverStopSignals(process.env)) process.once(signal, resolve);
   });
+  const stopping = new AbortController();
+  void signalled.then(() => stopping.abort());
   try {
-    const running = await startProxy(flags, variables, log);
+    const running = await startProxy(flags, variables, log, stopping.signal);
     new SystemdNotifier(variables, log, () => running.proxy.status().isReady).start();
     log.info({ signal: await signalled }, "the proxy is shutting down");
     await running.stop();
     return CliExit.ok;
+  } catch (error) {
+    if (error instanceof AbortedError) return CliExit.ok;
+    throw error;
   } finally {
     processLog.flush();
     stream?.flush();
@@ -80,8 +88,16 @@ function memoryLimitsOf(
   };
 }
 
-/** @throws CliError if a flag is invalid, or a file or a port cannot be used */
-export async function startProxy(flags: ProxyFlags, variables: Variables, log: Log): Promise<RunningProxy> {
+/**
+ * @param signal ends the wait for a server, which credentials from variables need
+ * @throws CliError if a flag is invalid, or a file or a port cannot be used
+ */
+export async function startProxy(
+  flags: ProxyFlags,
+  variables: Variables,
+  log: Log,
+  signal?: AbortSignal,
+): Promise<RunningProxy> {
   const servers = serversOf(serverOf(flags, variables), "--server");
   const preferred = flags.prefer === undefined ? [] : serversOf(flags.prefer, "--prefer", servers);
   const listen = addressOf(flags.listen, "--listen");
@@ -115,10 +131,22 @@ export async function startProxy(flags: ProxyFlags, variables: Variables, log: L
     )
       .openHttpPort(proxy, http, log, fileDescriptors)
       .catch((error) => portFailure(http, "--http", error)));
-  await proxy.start().catch(async (error) => {
+  try {
+    await refuseInheritedAdministrator({
+      servers: serverOf(flags, variables),
+      flags,
+      variables,
+      lentOptions,
+      advice:
+        "Give the proxy its application's login, such as a certificate from `menagerie certs client NAME`",
+      warn: (text) => log.warn({}, text),
+      signal,
+    });
+    await proxy.start().catch((error) => portFailure(listen, "--listen", error));
+  } catch (error) {
     await httpPort?.close();
-    portFailure(listen, "--listen", error);
-  });
+    throw error;
+  }
   const address = formatAddress({ host: listen.host, port: proxy.port });
   if (!isLoopback(listen.host)) {
     const risk = "they get its address, its certificate and its login, and their traffic is not encrypted";
@@ -144,6 +172,11 @@ export async function startProxy(flags: ProxyFlags, variables: Variables, log: L
     await httpPort?.close();
   };
   return { proxy, address, reload, stop };
+}
+
+function lentOptions(flags: ProxyFlags, variables: Variables): ConnectOptions {
+  const { tls, sasl, auth } = connectOptionsOf(flags, variables);
+  return { tls, auth, sasl: flags.saslMovesOnly === true ? undefined : sasl };
 }
 
 function unusable(message: string): CliError {

@@ -6,6 +6,7 @@ import { EnsembleMembers } from "../../../monitor/ensemble-members.ts";
 import { requireUsableTls, transportOptionsOf } from "../../frame/connection.ts";
 import type { Invocation } from "../../frame/definition.ts";
 import type { AdminFlags } from "../../frame/flags.ts";
+import { refuseInheritedAdministrator } from "../../frame/lent-credentials.ts";
 import { adminListOf, portOf, remoteServers, serversOf } from "../../frame/members.ts";
 import type { Variables } from "../../installation/script-environment.ts";
 import { serverStopSignals } from "../../process/end-on-signal.ts";
@@ -38,6 +39,14 @@ export async function dashboard({
     const named = remoteServers(servers, await adminListOf(servers, flags, variables, 8080));
     const client = clientOptions(flags, variables);
     await requireUsableTls(client);
+    await refuseInheritedAdministrator({
+      servers,
+      flags,
+      variables,
+      lentOptions: clientOptions,
+      advice: "Open a server's built-in dashboard, or use a certificate from `menagerie certs client NAME`",
+      warn: (text) => output.err(`Waiting, because ${text}\n`),
+    });
     const ensemble = new EnsembleMembers(named, {
       client,
       variables,
