@@ -4,7 +4,7 @@ import { HealthBadge, HealthBanner, OfflineNotice } from "./components/health.ts
 import { Icon } from "./components/icon.tsx";
 import { Page } from "./components/layout.tsx";
 import { Text } from "./components/links.tsx";
-import { Empty } from "./components/states.tsx";
+import { Empty, Notice } from "./components/states.tsx";
 import { ApplicationsPage } from "./pages/applications/applications-page.tsx";
 import { ConfigurationPage } from "./pages/configuration.tsx";
 import { SignInDialog } from "./pages/dialogs/sign-in.tsx";
@@ -20,7 +20,7 @@ import { useHealthPoll } from "./state/health.ts";
 import { hrefOf, route } from "./state/route.ts";
 import { isDark, toggleTheme } from "./state/theme.ts";
 import { usePoll } from "./state/use-poll.ts";
-import { about, isSigningIn, refreshVisitor, signOut } from "./state/visitor.ts";
+import { about, hasSignOutFailed, isSigningIn, refreshVisitor, signOut } from "./state/visitor.ts";
 
 const PAGES = [
   { name: "overview", title: "Overview", View: OverviewPage },
@@ -66,6 +66,9 @@ export function App() {
       </header>
       <main tabIndex={-1}>
         {failure?.code === "OFFLINE" && <OfflineNotice />}
+        {hasSignOutFailed.value && (
+          <Notice tone="bad">The sign-out failed, so you are still signed in. Press Sign out again.</Notice>
+        )}
         {page?.name !== "overview" && failure === undefined && <HealthBanner />}
         {/* A new token remounts the page, so that nothing stays that only the previous user may read. */}
         <Guarded key={`${page?.name} ${token.value}`}>

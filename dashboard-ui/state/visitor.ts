@@ -8,6 +8,10 @@ export const about = signal<About | undefined>(undefined);
 export const mayWrite = computed(() => about.value?.operator != null && !about.value.isReadOnly);
 /** Whether the sign-in dialog is open. */
 export const isSigningIn = signal(false);
+/** The token of the last sign-out that failed. */
+const failedSignOut = signal<string | null>(null);
+/** Whether the operator has tried to sign out, and is still signed in. */
+export const hasSignOutFailed = computed(() => token.value !== null && token.value === failedSignOut.value);
 
 /** Updates {@link about}, and forgets a token that has expired. */
 export async function refreshVisitor(): Promise<void> {
@@ -18,9 +22,14 @@ export async function refreshVisitor(): Promise<void> {
   if (answer.operator === null) token.value = null;
 }
 
-/** Ends the operator's session. The token is forgotten even if the back end cannot be reached. */
+/** Ends the operator's session. If that fails, the token stays, because it is still valid and is needed to try again. */
 export async function signOut(): Promise<void> {
-  await call("signOut").catch(() => undefined);
+  try {
+    await call("signOut");
+  } catch {
+    failedSignOut.value = token.peek();
+    return;
+  }
   about.value &&= { ...about.value, operator: null };
   token.value = null;
 }

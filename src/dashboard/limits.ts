@@ -7,6 +7,8 @@ export const LIMITS = {
   anonymousIdleMs: 30_000,
   operatorIdleMs: 30 * 60_000,
   signInLifetimeMs: 12 * 3_600_000,
+  /** How often the password of each sign-in is checked again. */
+  passwordCheckMs: 30_000,
   /** Failed sign-ins of one address in a minute. */
   signInFailuresMax: 10,
   /** Searches, exports and deletions at the same time. */

@@ -63,7 +63,15 @@ export class SignIn {
       const proof = hasCertificate ? "right" : await this.#prove(client, caller, credentials);
       if (proof === "wrong") throw new CallRejectedError("AUTHFAILED", WRONG);
       if (proof === "unknown" && !isLocal) throw new CallRejectedError("UNPROVEN", UNPROVEN);
-      const token = this.#visitors.admit(caller, { user, isVerified: proof === "right" }, client);
+      const isVerified = proof === "right";
+      const check = () => this.#isStillRight(client, caller, credentials);
+      const hasPassword = isVerified && !hasCertificate;
+      const token = this.#visitors.admit(
+        caller,
+        { user, isVerified },
+        client,
+        hasPassword ? check : undefined,
+      );
       uncount();
       return token;
     } catch (error) {
@@ -72,6 +80,20 @@ export class SignIn {
       if (isAnonymous)
         throw new CallRejectedError("AUTHFAILED", "This server requires a user and a password.");
       throw new CallRejectedError("AUTHFAILED", credentials.scheme === "sasl" ? SASL_FAILED : WRONG);
+    }
+  }
+
+  async #isStillRight(client: Client, caller: Caller, credentials: Credentials): Promise<boolean> {
+    if (credentials.scheme !== "sasl") return (await this.#prove(client, caller, credentials)) === "right";
+    // A server checks a SASL password only for a new connection.
+    const fresh = caller.connect({ ...CLIENT_OPTIONS, ...optionsOf(credentials) });
+    try {
+      return (await this.#prove(await connected(fresh), caller, credentials)) === "right";
+    } catch (error) {
+      if (failureOf(error)?.code === "AUTHFAILED") return false;
+      throw error;
+    } finally {
+      await fresh.close();
     }
   }
 

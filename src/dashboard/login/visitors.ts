@@ -1,6 +1,6 @@
 import { randomBytes } from "node:crypto";
 import { DASHBOARD_CLIENT_NAME } from "../../admin/top-traffic.ts";
-import { clearTimeout, performance, setTimeout } from "../../base/real-time.ts";
+import { clearInterval, clearTimeout, performance, setInterval, setTimeout } from "../../base/real-time.ts";
 import { type Client, type ConnectOptions, DeadlineError } from "../../client/index.ts";
 import { RENEWED_DEADLINES } from "../../client/renewed-deadlines.ts";
 import { CallRejectedError } from "../failure.ts";
@@ -30,10 +30,15 @@ export interface Visit {
   readonly idleTimer: NodeJS.Timeout;
 }
 
+/** Resolves with whether the password of a sign-in would still be accepted, and rejects if no server can tell. */
+export type PasswordCheck = () => Promise<boolean>;
+
 /** The sessions of the visitors. A session is opened at its first use and closed when it is no longer used. */
 export class Visitors {
   readonly #anonymous = new Map<string, Visit>();
   readonly #byToken = new Map<string, Visit>();
+  readonly #passwordChecks = new WeakMap<Visit, PasswordCheck>();
+  #checkTimer: NodeJS.Timeout | undefined;
 
   /** The session of the operator who has this token, if the sign-in is still valid. */
   signedIn(caller: Caller, token: string): Visit | undefined {
@@ -58,10 +63,23 @@ export class Visitors {
   }
 
   /** Keeps an operator's client, and returns the token that identifies it. */
-  admit(caller: Caller, operator: DashboardUser, client: Client): string {
+  admit(caller: Caller, operator: DashboardUser, client: Client, check?: PasswordCheck): string {
     const token = randomBytes(32).toString("base64url");
-    add(this.#byToken, token, caller, operator, () => client);
+    const visit = add(this.#byToken, token, caller, operator, () => client);
+    if (check !== undefined) {
+      this.#passwordChecks.set(visit, check);
+      this.#checkTimer ??= setInterval(() => void this.checkPasswords(), LIMITS.passwordCheckMs).unref();
+    }
     return token;
+  }
+
+  /** Ends the sign-ins whose password has been changed. A ZooKeeper session would keep its identity. */
+  async checkPasswords(): Promise<void> {
+    await Promise.allSettled(
+      [...this.#byToken].map(async ([token, visit]) => {
+        if ((await this.#passwordChecks.get(visit)?.()) === false) await this.signOut(token);
+      }),
+    );
   }
 
   signOut(token: string): Promise<void> {
@@ -75,6 +93,7 @@ export class Visitors {
   }
 
   async close(): Promise<void> {
+    clearInterval(this.#checkTimer);
     const tables = [this.#anonymous, this.#byToken];
     await Promise.all(tables.flatMap((table) => [...table.keys()].map((key) => remove(table, key))));
   }

@@ -1,13 +1,14 @@
 import { createHash } from "node:crypto";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { performance } from "../../../../src/base/real-time.ts";
-import { parseAcl } from "../../../../src/client/index.ts";
+import { connectLazily, digestAcl, parseAcl } from "../../../../src/client/index.ts";
 import type { ConnectOptions } from "../../../../src/client/options.ts";
 import { LIMITS } from "../../../../src/dashboard/limits.ts";
 import { proveDigest } from "../../../../src/dashboard/login/digest-proof.ts";
 import { SignIn } from "../../../../src/dashboard/login/sign-in.ts";
 import { Visitors } from "../../../../src/dashboard/login/visitors.ts";
 import { pageCaller } from "../../../support/admin/http-parts.ts";
+import { actionWorld } from "../../../support/clients/action-world.ts";
 import { idleClient } from "../../../support/clients/idle-client.ts";
 import { override } from "../../../support/override.ts";
 
@@ -41,12 +42,15 @@ function dashboard() {
   });
   const signIn = new SignIn(visitors);
   const open = new Set<{ state: string }>();
+  const server = { password: "right", isUp: true };
   const connect = ({ sasl }: ConnectOptions) => {
     const client = idleClient({
       state: "connected",
-      async when() {},
+      async when() {
+        if (!server.isUp) throw new Error("no connection");
+      },
       whoAmI: async () => [
-        { scheme: sasl && "password" in sasl && sasl.password === "right" ? "sasl" : "ip" },
+        { scheme: sasl && "password" in sasl && sasl.password === server.password ? "sasl" : "ip" },
       ],
       close: async (): Promise<void> => void open.delete(client),
     });
@@ -59,7 +63,7 @@ function dashboard() {
     signIn
       .attempt(caller(address), { scheme: "sasl", user: "ann", password, path: "/" }, false)
       .catch(({ code }) => code);
-  return { clock, visitors, open, caller, attempt };
+  return { clock, visitors, open, server, caller, attempt };
 }
 
 test("failures are limited for each address in every minute, and leave no session", async () => {
@@ -160,4 +164,37 @@ test.each([
       ({ code }) => code,
     ),
   ).toBe(result);
+});
+
+test("a SASL login ends when its password has changed, but not during an outage", async () => {
+  const { visitors, open, server, caller, attempt } = dashboard();
+  const token = await attempt("right");
+  const sessionsAfter = async (change: Partial<typeof server>): Promise<unknown[]> => {
+    Object.assign(server, change);
+    await visitors.checkPasswords();
+    return [visitors.signedIn(caller(), token)?.operator?.user, open.size];
+  };
+  expect(await sessionsAfter({})).toEqual(["ann", 1]);
+  expect(await sessionsAfter({ isUp: false })).toEqual(["ann", 1]);
+  expect(await sessionsAfter({ isUp: true, password: "new" })).toEqual([undefined, 0]);
+});
+
+const world = actionWorld();
+
+test("a digest login ends when the ACL that confirmed it has another hash", async () => {
+  const visitors = new Visitors();
+  onTestFinished(() => visitors.close());
+  const caller = pageCaller({ connect: (options) => connectLazily(world.server.connectString, options) });
+  const path = await world.plant();
+  await world.protect(path, "r");
+  const token = await new SignIn(visitors).attempt(
+    caller,
+    { scheme: "digest", user: "ann", password: "s3cr3t", path },
+    false,
+  );
+  await visitors.checkPasswords();
+  expect(visitors.signedIn(caller, token)).toBeDefined();
+  await world.ann.setAcl(path, digestAcl("ann", "changed"));
+  await visitors.checkPasswords();
+  expect(visitors.signedIn(caller, token)).toBeUndefined();
 });
