@@ -1,3 +1,5 @@
+import { withoutUrlPasswords } from "../base/shown-path.ts";
+
 /** The names of the reasons for a rejection. `menagerie backup --help` explains those that reach users. */
 export type RejectionKind =
   | "broken"
@@ -22,7 +24,7 @@ export class BackupRejectedError extends Error {
   readonly kind: RejectionKind;
 
   constructor(kind: RejectionKind, message: string) {
-    super(message);
+    super(withoutUrlPasswords(message));
     this.kind = kind;
   }
 }

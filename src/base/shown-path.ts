@@ -40,3 +40,8 @@ export function withoutPrivateKeys(text: string): string {
 export function withoutUserInfo(address: string): string {
   return address.replace(/[^\s/,:]+:(?!\/\/)[^,]*@/g, "***@");
 }
+
+/** Masks the password of each URL in a text. It may have unescaped slashes, and a properties file may escape colons. */
+export function withoutUrlPasswords(text: string): string {
+  return text.replace(/(:\/\/[^\s/:]*:)\S*@/g, "$1***@");
+}

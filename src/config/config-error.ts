@@ -1,3 +1,4 @@
+import { withoutUrlPasswords } from "../base/shown-path.ts";
 import type { MembershipErrorCode } from "../core/quorum/membership.ts";
 
 /** Where a value was written. */
@@ -101,7 +102,7 @@ export function describeProblem({ reason, origin, key, value, allowed, advice }:
   const what = key === undefined ? "" : `${key}${value === undefined ? "" : `=${value}`}: `;
   const range = allowed === undefined || allowed === "" ? "" : ` (allowed: ${allowed})`;
   const now = advice === undefined ? "" : `${range === "" && /[.!?]$/.test(reason) ? "" : "."} ${advice}`;
-  return showHidden(`${where}${what}${reason}${range}${now}`);
+  return showHidden(withoutUrlPasswords(`${where}${what}${reason}${range}${now}`));
 }
 
 const HIDDEN = /[^\P{C}\n]|[^\P{Z} ]/gu;

@@ -1,4 +1,4 @@
-import { shownValueOf } from "../base/shown-path.ts";
+import { shownValueOf, withoutUrlPasswords } from "../base/shown-path.ts";
 import type { ConfigNotice } from "./config.ts";
 import type { NoticeCode } from "./config-error.ts";
 import { type ConfigProblem, type ProblemCode, showHidden } from "./config-error.ts";
@@ -118,7 +118,7 @@ export class OptionReader {
   }
 
   warn(key: string | undefined, message: string, code?: NoticeCode): void {
-    this.notices.push({ level: "warn", key, message, ...(code && { code }) });
+    this.notices.push({ level: "warn", key, message: withoutUrlPasswords(message), ...(code && { code }) });
   }
 
   /** A suspicious value is used as written, as in Apache, but it gets a warning. */

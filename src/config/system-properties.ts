@@ -1,3 +1,4 @@
+import { withoutUrlPasswords } from "../base/shown-path.ts";
 import { noEffectOptions } from "./schema/no-effect-options.ts";
 import { allOptions } from "./schema.ts";
 import type { FileSettings } from "./settings.ts";
@@ -31,7 +32,7 @@ export function systemProperties(
   flags: ReadonlyMap<string, string>,
 ): Record<string, string> {
   const redacted = [...visibleProperties(file, flags)].map(
-    ([name, value]) => [name, SECRET_NAME.test(name) ? REDACTED : value] as const,
+    ([name, value]) => [name, SECRET_NAME.test(name) ? REDACTED : withoutUrlPasswords(value)] as const,
   );
   return Object.fromEntries(redacted.sort(([a], [b]) => (a < b ? -1 : 1)));
 }

@@ -1,4 +1,5 @@
 import type { TlsEndpoint, TlsEndpointOptions } from "../transport/tls/tls-endpoint.ts";
+import { acceptingSettings } from "../transport/tls/tls-settings.ts";
 import { diskFor } from "./disk/optional-disks.ts";
 import type { HostPorts } from "./host-ports.ts";
 
@@ -8,6 +9,11 @@ export async function openTls(
   stores: Pick<TlsEndpointOptions, "settings" | "prefix" | "reloads" | "isClientPort">,
 ): Promise<TlsEndpoint> {
   const { clock, timer, log, tlsEndpoints } = ports;
+  const { settings, prefix } = stores;
+  const { keyStoreLocation, trustStoreLocation, clientAuth } = acceptingSettings(settings);
+  // Without a trust store, a certificate of any public CA would be accepted.
+  if (keyStoreLocation !== null && trustStoreLocation === null && clientAuth !== "none")
+    throw new Error(`no CA is trusted: set ${prefix}trustStore.location to a file with the CAs of the peers`);
   const { openTlsEndpoint } = await import("../transport/tls/tls-endpoint.ts");
   return await openTlsEndpoint({
     ...stores,

@@ -5,7 +5,9 @@ import type { ConnectOptions, TlsOptions } from "../../client/options.ts";
 import { NAMED_CONTENTS } from "../../transport/dialling/dial-options.ts";
 import type { Variables } from "../installation/script-environment.ts";
 import { clientProperties } from "../session/client-properties.ts";
+import { revocationOptions } from "../session/client-tls.ts";
 import { readCredentialFile } from "../session/credential-file.ts";
+import { ProvidedProperties } from "../session/provided-properties.ts";
 import { CliError, CliExit } from "./cli-error.ts";
 import { type ConnectionFlags, DEFAULT_SERVER } from "./flags.ts";
 
@@ -31,8 +33,12 @@ function readTransportOptions(flags: ConnectionFlags, variables: Variables): Con
   const name = flags.clientConfiguration ?? (variables.MENAGERIE_CLIENT_CONFIGURATION || undefined);
   const file = name === undefined ? undefined : { name, bytes: readFile(name, "--client-configuration") };
   const files = tlsFilesOf(flags, variables);
-  const options = clientProperties(file, `${variables.CLIENT_JVMFLAGS ?? ""} ${variables.JVMFLAGS ?? ""}`);
-  return files === undefined ? options : { ...options, tls: { ...options.tls, ...files } };
+  const jvmFlags = `${variables.CLIENT_JVMFLAGS ?? ""} ${variables.JVMFLAGS ?? ""}`;
+  const options = clientProperties(file, jvmFlags);
+  if (files === undefined) return options;
+  // A revocation list also applies if only the flags turn TLS on.
+  const ofProperties = options.tls ?? revocationOptions(new ProvidedProperties(jvmFlags, file));
+  return { ...options, tls: { ...ofProperties, ...files } };
 }
 
 /** The TLS flags' files with their names, or undefined if none of those flags asks for TLS. @throws CliError */

@@ -14,9 +14,6 @@ const SSL = "zookeeper.ssl.";
  * @throws CliError that names the property and where it was set
  */
 export function tlsOptions(provided: ProvidedProperties, ignored: (what: string) => void): TlsOptions {
-  const crl = fileOf(provided, `${SSL}crl.location`);
-  if (provided.is(`${SSL}crl`, true) && crl === undefined) ignored(`${SSL}crl`);
-  if (provided.is(`${SSL}ocsp`, true)) ignored(`${SSL}ocsp`);
   const trusted = storeOf(provided, `${SSL}trustStore`);
   const own = storeOf(provided, `${SSL}client.keyStore`) ?? storeOf(provided, `${SSL}keyStore`);
   const verified = provided.is(`${SSL}allowReverseDnsLookup`, true) ? "nameOrAddress" : "verified";
@@ -28,10 +25,24 @@ export function tlsOptions(provided: ProvidedProperties, ignored: (what: string)
       trustStorePassphrase: trusted.password,
     }),
     ...(own && { keyStore: own.bytes, keyStoreFile: own.file, passphrase: own.password }),
-    ...(crl && { crl }),
+    ...revocationOptions(provided),
     ...negotiation(provided, ignored),
     server: provided.is(`${SSL}hostnameVerification`, false) ? "anyName" : verified,
   };
+}
+
+/**
+ * The revocation list of the properties. We query no responder and download no list.
+ * @throws CliError if the properties ask for either, because a revoked certificate would then be accepted
+ */
+export function revocationOptions(provided: ProvidedProperties): Pick<TlsOptions, "crl"> {
+  const location = `${SSL}crl.location`;
+  const crl = fileOf(provided, location);
+  if (provided.is(`${SSL}ocsp`, true))
+    throw provided.wrong(`${SSL}ocsp`, `false, because OCSP is not supported. Name a list in ${location}`);
+  if (provided.is(`${SSL}crl`, true) && crl === undefined)
+    throw provided.wrong(`${SSL}crl`, `false, unless ${location} names the list`);
+  return crl === undefined ? {} : { crl };
 }
 
 function negotiation(provided: ProvidedProperties, ignored: (what: string) => void): TlsOptions {

@@ -1,7 +1,9 @@
 import { dirname, join } from "node:path";
+import { ConfigError } from "../config-error.ts";
 import { JVM_TLS_PROPERTIES } from "../jvm-tls.ts";
 import { isFamilyKey } from "../known-keys.ts";
 import { loadSettings } from "../load.ts";
+import { isProtection } from "../protections.ts";
 import { allOptions } from "../schema.ts";
 import { parseJvmFlags } from "../settings.ts";
 import { applyAssignments, UNKNOWN, type Variables } from "./assignments.ts";
@@ -11,6 +13,19 @@ import { FLAG_VARIABLES, flagFileOf, splitQuoted } from "./jvm-flags.ts";
 /** The variables through which other start scripts, such as Debian's and Kafka's, pass flags to the JVM. */
 const FOREIGN_VARIABLE =
   /^(?!.*CLIENT)(JAVA|JVM|KAFKA|ZOO|ZK|SERVER|EXTRA|PULSAR)\w*(OPTS|OPTIONS|ARGS|FLAGS)$/;
+
+const MOVE_ADVICE = "Move the flags to SERVER_JVMFLAGS in the java.env of the configuration directory";
+
+/** Kafka's brokers name the stores of their ZooKeeper client in the same variables. No TLS port opens without stores. */
+const STORE_PROPERTY = /^zookeeper\.ssl\.(key|trust)Store\./;
+
+/** A variable with flags that this server does not apply. */
+interface IgnoredVariable {
+  /** Its name, and its file if it has one. */
+  readonly place: string;
+  /** Such as `-Dzookeeper.snapCount`. */
+  readonly lost: readonly string[];
+}
 
 /**
  * One sentence for each place with settings that another start script would apply, and this server does not. They name
@@ -29,31 +44,54 @@ export function ignoredSettings(
     found.push(
       "A JVM flag begins with a typographic quote, so it is not applied. Use straight quotes in java.env.",
     );
-  const report = (source: Variables, file?: string): void => {
-    for (const [name, text] of Object.entries(source)) {
-      if (FLAG_VARIABLES.includes(name) ? file === undefined : !FOREIGN_VARIABLE.test(name)) continue;
+  const onUnreadable = (file: string): void => void found.push(unreadable(file));
+  for (const { place, lost } of ignoredVariables(configFile, variables, flags, onUnreadable))
+    found.push(`${place} is not applied, so the server runs without ${lost.join(" ")}. ${MOVE_ADVICE}.`);
+  return [...new Set(found)];
+}
+
+/** @throws ConfigError if one of the {@link ignoredSettings} asks for a protection */
+export function rejectIgnoredProtections(
+  configFile: string | null,
+  variables: Variables,
+  flags: readonly string[],
+): void {
+  const protections = allOptions()
+    .filter(isProtection)
+    .flatMap(({ properties }) => properties.filter((name) => !STORE_PROPERTY.test(name)))
+    .map((name) => `-D${name}`);
+  for (const { place, lost } of ignoredVariables(configFile, variables, flags, () => {})) {
+    const names = lost.filter((flag) => protections.includes(flag)).join(" ");
+    const reason = `${place} is not applied, so the server would lack the protection of ${names}`;
+    if (names !== "") throw new ConfigError([{ reason, advice: MOVE_ADVICE }]);
+  }
+}
+
+function* ignoredVariables(
+  configFile: string | null,
+  variables: Variables,
+  flags: readonly string[],
+  onUnreadable: (file: string) => void,
+): Generator<IgnoredVariable> {
+  const among = (source: Variables, file?: string): IgnoredVariable[] =>
+    Object.entries(source).flatMap(([name, text]) => {
+      if (FLAG_VARIABLES.includes(name) ? file === undefined : !FOREIGN_VARIABLE.test(name)) return [];
       const lost = lostFlags(splitQuoted(text), flags, configFile);
-      if (lost.length > 0)
-        found.push(
-          `${name}${file === undefined ? "" : ` in ${file}`} is not applied, so the server runs without ${lost.join(" ")}. ` +
-            "Move the flags to SERVER_JVMFLAGS in the java.env of the configuration directory.",
-        );
-    }
-  };
-  report(variables);
+      return lost.length === 0 ? [] : { place: file === undefined ? name : `${name} in ${file}`, lost };
+    });
+  yield* among(variables);
   for (const directory of new Set([configFile && dirname(configFile), variables.ZOOCFGDIR])) {
     if (!directory) continue;
     for (const file of environmentFilesIn(directory)) {
       const text = shellText(file);
-      if (text === undefined) found.push(unreadable(file));
-      else if (!isApplied(directory, variables)) report(applyAssignments(text, {}), file);
+      if (text === undefined) onUnreadable(file);
+      else if (!isApplied(directory, variables)) yield* among(applyAssignments(text, {}), file);
     }
     // Debian's service reads these two.
     const defaults = /^\/etc\/zookeeper(\/|$)/.test(directory) ? ["/etc/default/zookeeper"] : [];
     for (const file of [join(directory, "environment"), ...defaults])
-      report(applyAssignments(shellText(file) ?? "", {}), file);
+      yield* among(applyAssignments(shellText(file) ?? "", {}), file);
   }
-  return [...new Set(found)];
 }
 
 function unreadable(file: string): string {

@@ -11,6 +11,7 @@ export interface NoEffectOption {
 
 const THREADS = "Menagerie does this work on one thread";
 const JAVA = "it applies only to the JVM";
+const NEEDS_JAVA = "it needs a JVM, so the server does not start if a class is named";
 const NETTY = "Menagerie has only one connection implementation";
 const TEST_HOOK = "only Apache's own tests use it";
 const KERBEROS = "it applies only to Java's Kerberos login";
@@ -68,8 +69,8 @@ export const noEffectOptions: readonly NoEffectOption[] = [
   row("requireKerberosConfig", "Fail without krb5.conf.", KERBEROS),
   row("kinit", "Program that renews tickets.", KERBEROS),
   row("ssl.sslProvider", "TLS library of the Netty factory.", NETTY),
-  row("ssl.context.supplier.class", "A class that creates the TLS context.", JAVA),
-  row("ssl.quorum.context.supplier.class", "A class that creates the TLS context.", JAVA),
+  row("ssl.context.supplier.class", "A class that creates the TLS context.", NEEDS_JAVA),
+  row("ssl.quorum.context.supplier.class", "A class that creates the TLS context.", NEEDS_JAVA),
   row("admin.httpVersion", "The HTTP version that Jetty uses.", "the AdminServer always uses HTTP/1.1"),
   row("quorum.cnxn.threads.size", "Threads for quorum connections.", THREADS, NAMED),
   row("metricsProvider.workerShutdownTimeoutMs", "Timeout for stopping the exporter.", THREADS, NAMED),

@@ -43,7 +43,7 @@ function tlsStoresOptions(prefix: string, verifiesClientName: boolean) {
     keyStorePasswordPath: { ...path("keyStore.passwordPath"), importance: "should", since: "3.8" },
     /** The format of the store. */
     keyStoreType: storeType("keyStore.type"),
-    /** The CAs to trust. If unset, the public CAs that come with Node are trusted. */
+    /** The CAs to trust. A port that asks for certificates does not open without them. */
     trustStoreLocation: path("trustStore.location"),
     /** The password of the trust store. */
     trustStorePassword: password("trustStore.password"),
@@ -139,6 +139,14 @@ export const tlsOptions = {
     type: text("scheme"),
     default: "x509",
     since: "3.5",
+  }),
+  /** The subject of a certificate that may only read metrics. The client ports and the AdminServer reject it. */
+  metricsOnlySubject: passThrough({
+    key: "ssl.metricsOnlySubject",
+    type: orNull(text("name")),
+    default: null,
+    defaultText: "unset",
+    since: "Menagerie 0.11",
   }),
   /** Makes Apache avoid DIGEST-MD5 and its own host name verification. */
   isFips: passThrough({

@@ -36,7 +36,12 @@ export async function openAdminTls(
   }
   const clientAuth = admin.needsClientAuth ? "need" : "none";
   // As in Apache, an operator's certificate need not name the host that the operator calls from.
-  const settings = { ...stores, clientAuth, verifiesClientName: false } as const;
+  const settings = {
+    ...stores,
+    clientAuth,
+    verifiesClientName: false,
+    metricsOnlySubject: tls.metricsOnlySubject,
+  } as const;
   const endpoint = await openTls(ports, { settings, prefix, reloads });
   return {
     accept(socket, ready) {

@@ -1,4 +1,5 @@
 import type { SettingInfo } from "../../admin/insights.ts";
+import { withoutUrlPasswords } from "../../base/shown-path.ts";
 import type { Config, GivenSetting } from "../../config/config.ts";
 import type { Option, OptionSection } from "../../config/option.ts";
 import { schema } from "../../config/schema.ts";
@@ -41,10 +42,11 @@ function optionSettings(config: Config): SettingInfo[] {
   return Object.entries<OptionSection>(schema).flatMap(([section, options]) =>
     Object.entries(options).map(([field, option]) => {
       const provided = config.admin.givenSettings?.[option.key];
+      const value = valueText(option, provided, sections[section]?.[field]);
       return {
         key: option.key,
         section,
-        value: valueText(option, provided, sections[section]?.[field]),
+        value: value && withoutUrlPasswords(value),
         default: option.type.isSecret ? null : (option.defaultText ?? written(option, option.default)),
         source: provided?.origin.kind ?? "default",
         origin: provided === undefined ? null : originText(provided),

@@ -27,10 +27,11 @@ export async function prepareClientTls(
         "remove the key, and choose the identity with ssl.x509.clientCertIdType",
     );
   }
+  const settings = { ...tls.client, metricsOnlySubject: tls.metricsOnlySubject };
   try {
     return await openTls(
       { ...ports, timer: nodeTimer },
-      { settings: tls.client, prefix: "ssl.", isClientPort: true, reloads: false },
+      { settings, prefix: "ssl.", isClientPort: true, reloads: false },
     );
   } catch (error) {
     throw rejection(`TLS for clients cannot be set up: ${(error as Error).message}`, error);

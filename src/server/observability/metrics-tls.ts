@@ -14,7 +14,8 @@ export async function openMetricsTls(
   ports: HostPorts,
 ): Promise<TlsAcceptor | undefined> {
   if (config.provider !== "prometheus" || config.httpsPort === null) return undefined;
-  const clientAuth = config.needsClientAuth ? "need" : config.wantsClientAuth ? "want" : "none";
+  const mayVerify = config.wantsClientAuth && config.trustStoreLocation !== null;
+  const clientAuth = config.needsClientAuth ? "need" : mayVerify ? "want" : "none";
   try {
     // Otherwise a certificate of any public CA would be accepted.
     if (clientAuth === "need" && config.trustStoreLocation === null)

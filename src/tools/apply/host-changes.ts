@@ -1,4 +1,4 @@
-import { shownValueOf } from "../../base/shown-path.ts";
+import { shownValueOf, withoutUrlPasswords } from "../../base/shown-path.ts";
 import { type HostFiles, isSecretKey } from "./directory/ensemble-files.ts";
 import { CONFIG_FILE, UNIT_FILE } from "./directory/ensemble-plan.ts";
 import { settingsAmong } from "./host-state.ts";
@@ -31,7 +31,9 @@ export function withoutSecret(line: string): string {
   const value = line.slice(key.length + 1);
   const isMisplaced =
     /(location|path|file|config)$/i.test(key) && value !== "" && shownValueOf(key, value) !== value;
-  return isSecretKey(key) || isMisplaced || key.trim() === "Environment" ? `${key}=***` : line;
+  return isSecretKey(key) || isMisplaced || key.trim() === "Environment"
+    ? `${key}=***`
+    : withoutUrlPasswords(line);
 }
 
 export function unitLines(text = ""): UnitLine[] {

@@ -30,6 +30,7 @@ const OPENINGS: readonly (readonly [setting: string, effect: string])[] = [
   ],
   ["ssl.(quorum.)?(server.)?trustStore.location=", "changes which CAs are trusted"],
   ["ssl.(quorum.)?crl.location=$", "admits revoked certificates"],
+  ["ssl.metricsOnlySubject=$", "lets the certificate for Prometheus change znodes"],
   ["4lw.commands.whitelist=.*(\\*|dump|wch[cp]|envi)", "shows paths or the environment to every client"],
   ["forceSync=no", "lets a power failure lose acknowledged writes"],
 ];

@@ -29,6 +29,8 @@ export interface PeerRules {
   readonly revocationLists?: readonly RevocationList[];
   /** The cipher suites that the handshake was limited to, as an option of node:tls. */
   readonly ciphers?: string | undefined;
+  /** A certificate with this subject is rejected, although it is valid. */
+  readonly metricsOnlySubject?: string | null | undefined;
   readonly nowMs: number;
   /** Called with a certificate that has passed all checks. */
   readonly verified?: (certificate: PeerCertificate, subject: string) => void;
@@ -62,6 +64,10 @@ export async function peerVerdict(socket: TLSSocket, rules: PeerRules): Promise<
     const rejection = found instanceof Promise ? await found : found;
     if (rejection !== undefined) return rejection;
     const certificate = certificateNames(shown);
+    if (certificate.subject === rules.metricsOnlySubject) {
+      const reason = `${certificate.subject} may only read metrics (ssl.metricsOnlySubject). Give this client a certificate of its own`;
+      return { code: "METRICS_ONLY", reason };
+    }
     const hostMismatch = rules.expected && (await hostRejection(certificate, rules.expected, rules.resolve));
     if (hostMismatch === undefined) rules.verified?.(shown, certificate.subject);
     return hostMismatch ?? { ...agreed, certificate: { ...certificate, issuer: issuerName(shown) } };

@@ -19,6 +19,8 @@ export interface TlsSettings {
   readonly serverTrustStoreLocation?: string | null;
   readonly serverTrustStorePassword?: Secret;
   readonly serverTrustStorePasswordPath?: string | null;
+  /** The subject of a client certificate that this port rejects. */
+  readonly metricsOnlySubject?: string | null;
   /** The newest protocol to use, by Java's name. `enabledProtocols` takes precedence. */
   readonly protocol: string | null;
   readonly enabledProtocols: readonly string[];

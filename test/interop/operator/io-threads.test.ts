@@ -107,6 +107,7 @@ async function startProcess(ioThreads: number, preload = ""): Promise<ServerProc
     maxClientCnxns: 0,
     "client.portUnification": true,
     "ssl.keyStore.location": "key.pem",
+    "ssl.clientAuth": "none",
   };
   const launcher = ["prlimit", "--nofile=400", "env", "NODE_OPTIONS=--require ./preload.cjs"];
   const server = new ServerProcess("menagerie", { config, launcher }, await freePort());

@@ -48,7 +48,12 @@ const backups = (directory: string) => ({ "backup.to": join(directory, "share"),
 function tls(directory: string) {
   const store = join(directory, "store.pem");
   writeFileSync(store, new TestCa().issue("server"));
-  return { "client.portUnification": true, "client.certReload": true, "ssl.keyStore.location": store };
+  return {
+    "client.portUnification": true,
+    "client.certReload": true,
+    "ssl.keyStore.location": store,
+    "ssl.clientAuth": "none",
+  };
 }
 
 /** A PKCS#12 store whose integrity key takes hours to derive. */

@@ -69,6 +69,7 @@ describe("the doctor on running servers", () => {
       secureClientPort: "0",
       secureClientPortAddress: "127.0.0.1",
       "ssl.keyStore.location": store,
+      "ssl.trustStore.location": store,
     });
     const examination = await examine([at(port)], () => {
       createConnection(server.secureClientPort!, "127.0.0.1")

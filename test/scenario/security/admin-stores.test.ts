@@ -33,7 +33,7 @@ async function started(entries: Record<string, string>, adminStore = testCa.issu
     const file = write("properties", `zookeeper.client.secure=true\n${lines.join("")}`);
     return `--server ${secure} --client-configuration ${file}`;
   };
-  return { write, flagsWith, admin: `--admin 127.0.0.1:${server.adminPort}` };
+  return { write, secure, flagsWith, admin: `--admin 127.0.0.1:${server.adminPort}` };
 }
 
 const run = (line: string) => runMenagerie(line.split(" "));
@@ -68,6 +68,20 @@ test("the trust store does not vouch for a revoked AdminServer", async () => {
   const { flagsWith } = await started(MUTUAL, stolen);
   const flags = flagsWith({ crl: testCa.revocationList([stolen]) });
   expect((await run(`leader transfer ${flags}`)).err).toContain("its certificate is revoked");
+});
+
+test.each(["zookeeper.client.secure=true", ""])("nor does --ca, with %j beside the list", async (line) => {
+  const stolen = testCa.issue("admin");
+  const { write, secure, admin } = await started(MUTUAL, stolen);
+  const errorWith = async (list: string): Promise<string> => {
+    const properties = write("properties", `${line}\nzookeeper.ssl.crl.location=${write("list", list)}\n`);
+    const files = `--ca ${write("ca", testCa.pem)} --cert ${write("own", testCa.issue("operator"))}`;
+    return (
+      await run(`leader transfer --server ${secure} ${admin} ${files} --client-configuration ${properties}`)
+    ).err;
+  };
+  expect(await errorWith(testCa.revocationList([stolen]))).toContain("its certificate is revoked");
+  expect(await errorWith(testCa.revocationList([]))).toContain(ADMITTED);
 });
 
 test("an unusable store is named if the call fails", async () => {

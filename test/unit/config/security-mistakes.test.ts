@@ -74,7 +74,7 @@ it.each(["pass", "passphrase", "passwort", "pwd"])(
   (name) => {
     const key = `ssl.keyStore.${name}`;
 
-    expect(JSON.stringify(resolve({ [key]: "s3cr3t" }))).not.toContain("s3cr3t");
+    expect(JSON.stringify(resolve({ [key]: "s3cr3t", "ssl.keyStore.password": "" }))).not.toContain("s3cr3t");
     expect(hideSecrets(`${key}=s3cr3t`)).toBe(`${key}=***`);
   },
 );
@@ -103,7 +103,8 @@ it("counts the secure port as a port for clients in `menagerie check`", async ()
   const configName = join(directory, "zoo.cfg");
   const store = join(directory, "store.pem");
   writeFileSync(store, new TestCa().issue("server"));
-  writeFileSync(configName, `dataDir=${directory}\nsecureClientPort=2281\nssl.keyStore.location=${store}\n`);
+  const lines = [`dataDir=${directory}`, "secureClientPort=2281", `ssl.keyStore.location=${store}`];
+  writeFileSync(configName, [...lines, "ssl.clientAuth=none"].join("\n"));
   const printed: string[] = [];
   const print = (text: string) => void printed.push(text);
 

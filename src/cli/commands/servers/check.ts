@@ -2,6 +2,7 @@ import { wallMs } from "../../../base/real-time.ts";
 import type { Config } from "../../../config/config.ts";
 import { ConfigError } from "../../../config/config-error.ts";
 import { knownVariables } from "../../../config/environment/assignments.ts";
+import { rejectIgnoredProtections } from "../../../config/environment/ignored-settings.ts";
 import { jvmFlagsOf } from "../../../config/environment/jvm-flags.ts";
 import { fullPath } from "../../../config/full-path.ts";
 import { loadConfig } from "../../../config/load.ts";
@@ -70,6 +71,7 @@ export async function check(call: CheckCall, variables: Variables, output: Outpu
     if (environment.fatal !== undefined)
       throw new ServerFailure(ExitCode.invalidInvocation, environment.fatal);
     const config = loadConfig(configFile, jvmFlagsOf(known));
+    rejectIgnoredProtections(configFile, known, jvmFlagsOf(known));
     for (const notice of config.notices) output.out(`${levelOf(notice)}: ${notice.message}\n`);
     const fault = config.notices.find((notice) => levelOf(notice) === "error");
     if (call.strict && fault !== undefined)

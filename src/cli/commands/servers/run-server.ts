@@ -1,7 +1,7 @@
 import { performance } from "../../../base/real-time.ts";
 import type { Config } from "../../../config/config.ts";
 import { ConfigError } from "../../../config/config-error.ts";
-import { ignoredSettings } from "../../../config/environment/ignored-settings.ts";
+import { ignoredSettings, rejectIgnoredProtections } from "../../../config/environment/ignored-settings.ts";
 import { jvmFlagsOf } from "../../../config/environment/jvm-flags.ts";
 import { configFromArguments, loadConfig } from "../../../config/load.ts";
 import { ProcessLog } from "../../../server/logging/process-log.ts";
@@ -56,6 +56,7 @@ export async function runServer(
   try {
     const allFlags = jvmFlagsOf(process.env, flags);
     config = readConfig(allFlags, args);
+    rejectIgnoredProtections(config.files.configFile, process.env, allFlags);
     ignored = ignoredSettings(config.files.configFile, process.env, allFlags);
     if (!allFlags.includes("-XX:-UsePerfData")) listInJps([SERVER_MAIN, ...args].join(" "));
   } catch (error) {

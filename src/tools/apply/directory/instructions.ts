@@ -60,10 +60,9 @@ export function nextSteps(plan: EnsemblePlan, hosts: readonly PlannedServer[], i
     ...(isAdded
       ? ["Add the new hosts to the connect strings of your clients.\n"]
       : [
-          block(
-            "Give each application, and Prometheus, a certificate. The command prints the client's settings:",
-            [`menagerie certs client NAME --dir ${path(CLIENT_CERTS)}`],
-          ),
+          block("Give each application a certificate. The one named prometheus can only read metrics:", [
+            `menagerie certs client NAME --dir ${path(CLIENT_CERTS)}`,
+          ]),
           `Dashboard: https://${bracketed(hosts[0]!)}:${ports.admin}/
            Import truststore.pem and keystore.p12 of ${CLIENT_CERTS}/${ADMIN} into the browser. The password is in ${CLIENT_CERTS}/${ADMIN}/password.
 Metrics:   https://${bracketed(hosts[0]!)}:${ports.metrics}/metrics

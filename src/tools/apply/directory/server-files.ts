@@ -13,6 +13,9 @@ import {
 export const NEW_ENSEMBLE_SETTINGS = `
 # Enough for a member to release 3,000 clients gradually. With few clients, it stops at once.
 request_throttler.shutdownTimeout=30000
+
+# The certificate with this subject can only read metrics.
+ssl.metricsOnlySubject=CN=prometheus
 `;
 
 /** The settings that `init` has written in every release. */

@@ -11,7 +11,6 @@ const CLASSES: readonly (readonly [RegExp, string])[] = [
     /^authProvider\.[^=]*=(?!$|(org\.apache\.zookeeper\.server\.auth\.)?(IP|Digest|X509|SASL|Ensemble|Key)AuthenticationProvider$)/,
     "Move its clients to sasl, x509 or digest first.",
   ],
-  [/^ssl\.(quorum\.)?context\.supplier\.class=./, "Use a key store and a trust store instead."],
   [
     /^audit\.impl\.class=(?!$|org\.apache\.zookeeper\.)/,
     "Collect the audit log instead (docs/reference/logs-and-traces.md).",
@@ -30,6 +29,9 @@ export const javaClass = detector("java-class", "breaks", (setup) =>
 export const javaProvider = detector("java-provider", "refused", (setup) => [
   ...matching(setup, /^ssl\.authProvider=(?!(x509)?$)/).map(
     (line) => `${line} needs Java. Choose the identity with ssl.x509.clientCertIdType instead.`,
+  ),
+  ...matching(setup, /^ssl\.(quorum\.)?context\.supplier\.class=./).map(
+    (line) => `${line} needs Java. Use a key store and a trust store instead.`,
   ),
   ...matching(setup, /Store\.(type=|location=.*\.)bcfks$/i).map(
     (line) => `${line} needs Java. Convert the store to PKCS#12 or PEM.`,

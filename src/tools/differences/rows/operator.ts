@@ -81,7 +81,7 @@ export const OPERATOR_ROWS: readonly Difference[] = [
   {
     case: "flags in `JAVA_OPTS`, `KAFKA_OPTS` or Debian's `environment` file",
     apache: "applied by the start scripts of Debian and Kafka, but not by its own",
-    menagerie: "not applied, and named in the log",
+    menagerie: "not applied, and named in the log; a security setting among them stops the start",
     why: "other programs on the host use the same variables",
     check: ignoredFlags,
   },

@@ -83,7 +83,7 @@ export const SECURITY_ROWS: readonly Difference[] = [
     check: fipsMode,
   },
   {
-    case: "BCFKS stores; an `ssl.authProvider` other than `x509`",
+    case: "BCFKS stores; an `ssl.authProvider` other than `x509`; `ssl.context.supplier.class`",
     apache: "loads Java classes",
     menagerie: "refuses to start, and reports the alternative",
     why: "there is no JVM",
@@ -134,7 +134,7 @@ export const SECURITY_ROWS: readonly Difference[] = [
     check: whenSet("forwarded-for", /^IPAuthenticationProvider\.usexforwardedfor=true$/i),
   },
   {
-    case: "a custom Java class: `authProvider.*`, `ssl.context.supplier.class`, `audit.impl.class`, `serverCnxnFactory`, `watchManagerName`",
+    case: "a custom Java class: `authProvider.*`, `audit.impl.class`, `serverCnxnFactory`, `watchManagerName`",
     apache: "is loaded",
     menagerie: "is ignored",
     why: "there is no JVM",

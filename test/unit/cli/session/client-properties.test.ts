@@ -58,11 +58,14 @@ describe("key and trust stores in the client properties", () => {
   });
 });
 
+it.each(["ocsp", "crl"])("refuses ssl.%s=true, which it cannot enforce", (name) => {
+  expect(() => tlsOf(`${name}=true`)).toThrow(/it must be false.*zookeeper\.ssl\.crl\.location/);
+});
+
 it("names the properties that restrict TLS in Java but not here", () => {
   const ignored: string[] = [];
   const flags = [
     "client.secure=true",
-    "ssl.crl=true",
     "ssl.ocsp=false",
     "ssl.ciphersuites=A,TLS_AES_128_GCM_SHA256",
     "ssl.keyStore.type=PEM",
@@ -70,7 +73,7 @@ it("names the properties that restrict TLS in Java but not here", () => {
   clientProperties(undefined, flags.map((flag) => `-Dzookeeper.${flag}`).join(" "), (key) =>
     ignored.push(key),
   );
-  expect(ignored).toEqual(["zookeeper.ssl.crl", expect.stringContaining("ciphersuites: A is unknown")]);
+  expect(ignored).toEqual([expect.stringContaining("ciphersuites: A is unknown")]);
   expect(() => tlsOf("ciphersuites=A")).toThrow('zookeeper.ssl.ciphersuites is "A": it must be');
   expect(tlsOf("ciphersuites=TLS_AES_128_GCM_SHA256")?.cipherSuites).toEqual(["TLS_AES_128_GCM_SHA256"]);
   expect(tlsOf("enabledProtocols=TLSv1.2")?.maxVersion).toBe("TLSv1.2");

@@ -86,7 +86,7 @@ const ONLY_RSA = "ciphersuites=TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256";
 test("a key that fits no cipher suite is a warning, also in a strict check", async () => {
   const keys = directoryWith({ "ec.pem": build("ec", {}).store });
   const lines = ["secureClientPort=2281", `ssl.keyStore.location=${keys}/ec.pem`, `ssl.${ONLY_RSA}`];
-  expect(await check(lines.join("\n"), "--strict")).toMatchObject({
+  expect(await check([...lines, "ssl.clientAuth=none"].join("\n"), "--strict")).toMatchObject({
     code: 0,
     out: expect.stringMatching(/warn: .* fits no enabled cipher suite/),
   });
@@ -101,6 +101,7 @@ test("the key with which a member only dials need not fit a cipher suite", async
     ...[1, 2, 3].map((id) => `server.${id}=127.0.0.${id}:2888:3888`),
     "sslQuorum=true",
     "ssl.quorum.hostnameVerification=false",
+    "ssl.quorum.clientAuth=none",
     `ssl.quorum.keyStore.location=${keys}/rsa.pem`,
     `ssl.quorum.client.keyStore.location=${keys}/ec.pem`,
     `ssl.quorum.${ONLY_RSA}`,

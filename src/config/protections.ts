@@ -1,0 +1,66 @@
+// Apache ignores a misspelt key and takes a malformed switch for `false`. If the setting asks for a protection, that
+// leaves a server open, so we refuse to start. A slip in a setting that grants access, such as `skipACL`, opens nothing.
+import { withoutHidden } from "./config-error.ts";
+import { nearestKey } from "./known-keys.ts";
+import type { Option } from "./option.ts";
+import type { OptionReader } from "./option-reader.ts";
+import { allOptions } from "./schema.ts";
+import type { FileSettings, Setting } from "./settings.ts";
+
+const PROTECTIONS = [
+  /^(ssl|secureClientPort|metricsProvider\.(ssl\.|httpsPort$)|client\.certReload$)/,
+  /^(sessionRequireClientSASLAuth$|enforce\.auth\.|quorum\.auth\.|DigestAuthenticationProvider\.enabled$)/,
+  /^(clientPortAddress|admin\.serverAddress|metricsProvider\.httpHost)$/,
+  /^admin\.(forceHttps|needClientAuth|tlsStores|dashboard|httpApi|(snapshot|restore)\.enabled)$/,
+  /^(audit\.enable|backup\.passwordFile)$/,
+];
+
+/** Such a class replaces the stores, and with them the decision who is trusted. */
+const TLS_SUPPLIERS = ["ssl.context.supplier.class", "ssl.quorum.context.supplier.class"];
+
+/** Whether a server could be more open than intended if this option were lost. */
+export function isProtection({ key, effect }: Option<unknown>): boolean {
+  return effect.kind === "now" && PROTECTIONS.some((pattern) => pattern.test(key));
+}
+
+/** Reports each protection that the settings ask for, and that would not apply. Call it after all options are read. */
+export function rejectLostProtections(
+  file: FileSettings,
+  properties: ReadonlyMap<string, string>,
+  reader: OptionReader,
+): void {
+  const options = allOptions();
+  const protections = options.filter(isProtection);
+  for (const option of protections) rejectMalformed(option, reader);
+  const flags = [...properties]
+    .filter(([name]) => !options.some((option) => option.properties.includes(name)))
+    .map(([key, value]): Setting => ({ key, value, origin: { kind: "flag" } }));
+  for (const setting of [...[...file.values()].filter(({ key }) => !reader.usedKeys.has(key)), ...flags]) {
+    const meant = nearestKey(withoutHidden(setting.key));
+    if (meant === undefined || setting.value === "") continue;
+    const option = protections.find(({ key, aliases }) => [key, ...aliases].includes(meant));
+    if (TLS_SUPPLIERS.includes(meant))
+      reader.reject(setting, "a Java class cannot run here", {
+        advice: "Use a key store and a trust store instead",
+      });
+    // A stray line beside the right one loses nothing.
+    else if (option !== undefined && reader.find(option) === undefined)
+      reader.reject(setting, "this security setting would have no effect", {
+        isSecret: true,
+        advice: `Write ${spellingOf(option, setting)}, or remove it`,
+      });
+  }
+}
+
+function rejectMalformed(option: Option<unknown>, reader: OptionReader): void {
+  const setting = reader.find(option);
+  if (setting === undefined || option.type.name !== "bool" || reader.hasRejected(setting.key)) return;
+  // Templates write `key=` for an unset variable, which means false.
+  if (/^(true|false)$/i.test(setting.value) || (setting.value === "" && option.default === false)) return;
+  reader.reject(setting, "a security setting must be true or false");
+}
+
+function spellingOf({ key, properties: [property] }: Option<unknown>, { origin }: Setting): string {
+  if (origin.kind !== "flag") return key;
+  return property === undefined ? `${key} in zoo.cfg` : `-D${property}`;
+}

@@ -1,0 +1,88 @@
+// `menagerie proxy` and `menagerie dashboard` act with their credentials for everybody who reaches them.
+import { expect, onTestFinished, test } from "vitest";
+import { startProxy } from "../../../src/cli/commands/proxy.ts";
+import type { ConnectionFlags } from "../../../src/cli/frame/flags.ts";
+import { PROXY_DEFAULTS } from "../../../src/cli/frame/proxy-flags.ts";
+import { AbortedError, connect, digestAcl, READ_ACL } from "../../../src/client/index.ts";
+import { SILENT_LOG } from "../../../src/server/start-server.ts";
+import { runMenagerie } from "../../support/cli/run-menagerie.ts";
+import { firstFailure, secureServer, testCa, tlsAs } from "../../support/security/secure-server.ts";
+
+const REFUSED = "has an administrator's credentials";
+
+async function started(entries: Record<string, string> = {}) {
+  const server = await secureServer({ "X509AuthenticationProvider.superUser": "CN=admin", ...entries });
+  const variablesOf = (name: string) => ({
+    MENAGERIE_SERVER: server.secure,
+    MENAGERIE_CA: server.write("ca", testCa.pem),
+    MENAGERIE_CERT: server.write(name, testCa.issue(name)),
+  });
+  return { ...server, variablesOf };
+}
+
+async function proxyWith(flags: ConnectionFlags, variables: Record<string, string>, signal?: AbortSignal) {
+  const all = { ...PROXY_DEFAULTS, listen: "127.0.0.1:0", logFormat: "text", ...flags } as const;
+  const running = await startProxy(all, variables, SILENT_LOG, signal);
+  onTestFinished(() => running.stop());
+  return running;
+}
+
+async function identitiesAt({ address }: { address: string }): Promise<string[]> {
+  await using zk = await connect(address);
+  return (await zk.whoAmI()).map(({ scheme, user }) => `${scheme}:${user}`);
+}
+
+test.each(["proxy --listen 127.0.0.1:0", "dashboard --port 0 --admin none"])(
+  "%s refuses a superuser's certificate from the environment",
+  async (line) => {
+    const variables = (await started()).variablesOf("admin");
+    expect(await runMenagerie(line.split(" "), { variables })).toMatchObject({
+      code: 2,
+      err: expect.stringContaining(REFUSED),
+    });
+  },
+);
+
+test("an application's certificate may come from the environment, and a superuser's from a flag", async () => {
+  const { variablesOf } = await started();
+  expect(await identitiesAt(await proxyWith({}, variablesOf("billing")))).toContain("x509:CN=billing");
+  const admin = variablesOf("admin");
+  expect(await identitiesAt(await proxyWith({ cert: admin.MENAGERIE_CERT }, admin))).toContain(
+    "super:CN=admin",
+  );
+});
+
+test("a login with all permissions on / is an administrator too", async () => {
+  const { plain: server } = await started();
+  await using zk = await connect(server);
+  await zk.setAcl("/", [
+    ...digestAcl("root", "pw"),
+    ...digestAcl("app", "pw", { perms: "cdrw" }),
+    ...READ_ACL,
+  ]);
+  await expect(proxyWith({ server }, { MENAGERIE_AUTH: "root:pw" })).rejects.toThrow(REFUSED);
+  expect(await identitiesAt(await proxyWith({ server }, { MENAGERIE_AUTH: "app:pw" }))).toContain(
+    "digest:app",
+  );
+});
+
+test("a proxy does not listen until a server has judged the credentials, and can be stopped meanwhile", async () => {
+  const { variablesOf, write, expectLine } = await started();
+  const variables = variablesOf("admin");
+  write("admin", testCa.issue("admin", { validFromMs: 0, validToMs: 1000 }));
+  const stopping = new AbortController();
+  const starting = proxyWith({}, variables, stopping.signal).catch((error: unknown) => error);
+  await expectLine(/expired/);
+  stopping.abort();
+  expect(await starting).toBeInstanceOf(AbortedError);
+});
+
+test.each(["0", "1"])(
+  "with ioThreads=%s, the client port rejects the certificate for metrics",
+  async (ioThreads) => {
+    const { secure, expectLine } = await started({ "ssl.metricsOnlySubject": "CN=prometheus", ioThreads });
+    await firstFailure(secure, tlsAs(testCa.issue("prometheus")));
+    await expectLine(/CN=prometheus may only read metrics/);
+    await (await connect(secure, { tls: tlsAs(testCa.issue("billing")) })).close();
+  },
+);

@@ -1,0 +1,81 @@
+import { join } from "node:path";
+import { expect, test } from "vitest";
+import { loadConfig } from "../../../src/config/load.ts";
+import { directoryWith } from "../../support/cli/directories.ts";
+import { runMenagerie } from "../../support/cli/run-menagerie.ts";
+import { TestCa } from "../../support/security/test-ca.ts";
+
+function fileWith(...lines: string[]): string {
+  const text = [`dataDir=${directoryWith()}`, "clientPort=1", ...lines].join("\n");
+  return join(directoryWith({ "zoo.cfg": text }), "zoo.cfg");
+}
+
+test.each([
+  ["sessionRequireClientSASLAuth=true # since the audit", "write the comment on a line of its own"],
+  ["enforce.auth.enabled=yes", "must be true or false"],
+  ["ssl.quorum.hostnameVerification=", "must be true or false"],
+  ["metricsProvider.ssl.need.client.auth=1", "must be true or false"],
+  ["zookeeper.sessionRequireClientSASLAuth=true", "Write sessionRequireClientSASLAuth,"],
+  ["sessionRequireClientSaslAuth=true", "Write sessionRequireClientSASLAuth,"],
+  ["sslQuorum\\u200b=true", "Write sslQuorum,"],
+  ["ssl.crl.locaton=/crl.pem", "Write ssl.crl.location,"],
+  ["clientPortAdress=127.0.0.1", "Write clientPortAddress,"],
+  ["ssl.context.supplier.class=com.example.Tls", "a Java class cannot run here"],
+])("%j stops the start, and `check` names its line", async (line, advice) => {
+  const file = fileWith(line);
+  expect(() => loadConfig(file)).toThrow(advice);
+  expect(await runMenagerie(["check", file])).toMatchObject({
+    code: 2,
+    err: expect.stringContaining(`${file} line 3: `),
+  });
+});
+
+test.each([
+  ["-Dzookeeper.enforce.auth.enabled=on", "must be true or false"],
+  ["-DsessionRequireClientSASLAuth=true", "Write -Dzookeeper.sessionRequireClientSASLAuth,"],
+  ["-Dzookeeper.sslQuorum=true", "Write sslQuorum in zoo.cfg,"],
+])("so does the flag %s", (flag, advice) => {
+  expect(() => loadConfig(fileWith(), [flag])).toThrow(advice);
+});
+
+test("the value of a misspelt key is not shown", () => {
+  expect(() => loadConfig(fileWith("ssl.keystore.password=s3cr3t"))).toThrow(/^(?!.*s3cr3t).*line 3/);
+});
+
+test("slips that open nothing are accepted", () => {
+  const file = fileWith(
+    "requireClientAuthScheme=sasl",
+    "jaasLoginRenew=3600000",
+    "skipACL=true",
+    "zookeeper.superUser=admin",
+    "snapcount=5",
+    "ssl.crl=",
+    "ssl.context.supplier.class=",
+    "audit.enable=TRUE",
+    "zookeeper.audit.enable=true",
+  );
+  const ofClients = ["client.secure=true", "sasl.client=false", "ssl.keyStore.type=PEM"];
+  const flags = ofClients.map((flag) => `-Dzookeeper.${flag}`);
+  expect(loadConfig(file, flags).audit.isEnabled).toBe(true);
+});
+
+test.each([
+  ["-Dzookeeper.sessionRequireClientSASLAuth=true", 2],
+  ["-Dzookeeper.snapCount=7 -Dzookeeper.ssl.trustStore.location=/kafka.jks", 0],
+])("with KAFKA_OPTS=%s, `check` exits with %i", async (KAFKA_OPTS, code) => {
+  expect(await runMenagerie(["check", fileWith()], { variables: { KAFKA_OPTS } })).toMatchObject({
+    code,
+    err: expect.stringContaining("Move the flags to SERVER_JVMFLAGS"),
+  });
+});
+
+test.each([
+  ["secureClientPort=2", true],
+  ["secureClientPort=2\nssl.clientAuth=want", true],
+  ["client.portUnification=true", true],
+  ["secureClientPort=2\nssl.clientAuth=none", false],
+])("without a trust store, %j is refused: %s", async (lines, isRefused) => {
+  const store = join(directoryWith({ store: new TestCa().issue("server") }), "store");
+  const { code, err } = await runMenagerie(["check", fileWith(lines, `ssl.keyStore.location=${store}`)]);
+  expect([code !== 0, err.includes("set ssl.trustStore.location")]).toEqual([isRefused, isRefused]);
+});
