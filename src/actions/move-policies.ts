@@ -7,10 +7,12 @@ import { hasRules } from "./permissions.ts";
 import { limitsPath, quotaAbove, quotaBelow } from "./quota.ts";
 import { absence } from "./walk/paced-walk.ts";
 
+const RESTRICTIONS = ["restrictsReads", "restrictsWrites"] as const;
+
 /** What a move takes the data out from under. */
 export interface LostPolicy {
   readonly warning: string;
-  /** Whether data that a rule hides would be hidden by none. */
+  /** Whether no rule would restrict the reads or the writes that a rule restricts now. */
   readonly exposes: boolean;
 }
 
@@ -36,17 +38,17 @@ export async function lostPolicies(
     if (covering.some(({ terms }) => terms === policy.terms)) return [];
     return {
       warning: warningOf(policy, moved),
-      exposes: policy.restrictsReads && !covering.some(({ restrictsReads }) => restrictsReads),
+      exposes: RESTRICTIONS.some((kind) => policy[kind] && !covering.some((other) => other[kind])),
     };
   });
 }
 
-/** A warning would come too late for data that others can then read. @throws {@link ActionError} */
+/** A warning would come too late for data that others can then read or change. @throws {@link ActionError} */
 export function rejectExposure(policies: readonly LostPolicy[]): void {
   const exposing = policies.find(({ exposes }) => exposes);
   if (exposing === undefined) return;
   throw new ActionError(
-    `The move would let other clients read restricted data. ${exposing.warning} first, or remove the rule. Nothing was changed.`,
+    `The move would let other clients read or change restricted data. ${exposing.warning} first, or remove the rule. Nothing was changed.`,
     "CONFLICT",
   );
 }

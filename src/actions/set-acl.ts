@@ -1,4 +1,4 @@
-import type { ACL, Client } from "../client/index.ts";
+import { type ACL, type Client, digestAcl, formatAcl } from "../client/index.ts";
 import { isMasked } from "./acl-entry.ts";
 import { AclRounds, type AclTarget, type RejectedAcl } from "./acl-rounds.ts";
 import { ActionError, type UndoTarget } from "./action-error.ts";
@@ -16,6 +16,28 @@ export interface AclPlanOptions extends ActionOptions {
   /** Leaves it to the writes to find the znodes whose ACL the caller may not change. */
   readonly partial?: boolean | undefined;
   readonly width?: WidthLimit;
+}
+
+/** The sizes of MD5, SHA-1 and the variants of SHA-2 and SHA-3. */
+const HASH_BYTES = [16, 20, 28, 32, 48, 64];
+
+/**
+ * Like {@link checkedAcl}, for an ACL that a person has typed. Servers accept a password in place of its hash, which
+ * locks that user out and shows the password to whoever administers the znode.
+ */
+export function checkedTypedAcl<T extends readonly ACL[]>(acl: T, path: string): T {
+  for (const { id, perms } of checkedAcl(acl, path)) {
+    const [, user, typed] = (id.scheme === "digest" && /^([^:]+):(.*)$/s.exec(id.id ?? "")) || [];
+    if (user === undefined || typed === undefined) continue;
+    const hash = Buffer.from(typed, "base64");
+    if (hash.toString("base64") === typed && HASH_BYTES.includes(hash.length)) continue;
+    throw new ActionError(
+      `The entry for digest:${user} needs a hash and not the password, or no login can match it. ` +
+        `With the servers' default algorithm, the entry for that password is ${formatAcl(digestAcl(user, typed, { perms }))}`,
+      "INVALIDACL",
+    );
+  }
+  return acl;
 }
 
 /** Returns an ACL that may be written. @throws {@link ActionError} if it would lock a user out */

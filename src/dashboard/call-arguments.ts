@@ -1,5 +1,6 @@
 import { DEAD_LETTER_ORDERS } from "../applications/types.ts";
 import {
+  boolean,
   integer,
   listOf,
   mustBe,
@@ -129,6 +130,7 @@ export const ARGUMENTS = {
     to: searchText(string).required(),
     zxid: searchText(string),
     fingerprint: string.required(),
+    widenAcls: boolean,
   }),
   transferLeadership: strictOptions({ serverId: integer({ from: 0 }).required() }),
   setQuota: strictOptions({

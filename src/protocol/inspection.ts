@@ -28,6 +28,8 @@ export interface SubtreePolicy {
   /** Equal for two rules with the same effect, and for two quotas with the same limits. */
   readonly terms: string;
   readonly restrictsReads: boolean;
+  /** Servers of 0.10.0 do not report this. */
+  readonly restrictsWrites?: boolean;
   /** Whether the rules keep the caller from writing at `top`. */
   readonly deniesWrites: boolean;
 }

@@ -14,7 +14,6 @@ import type { ZnodeDialogProps } from "./znode-dialog.ts";
 export function ExportDialog({ path, onClose }: ZnodeDialogProps) {
   const total = useSignal(0);
   const denied = useSignal(0);
-  const hasMasks = useSignal(false);
   const isDone = useSignal(false);
   const run = async (closed: AbortSignal) => {
     const znodes: ExportedZnode[] = [];
@@ -22,8 +21,11 @@ export function ExportDialog({ path, onClose }: ZnodeDialogProps) {
       total.value = znodes.push(...step.found);
       denied.value = step.denied;
     }
+    if (znodes.some(({ acl }) => acl?.some(isMasked)))
+      throw new Error(
+        "Nothing was exported: the server hides the password hashes of some ACLs, so an import could not create those znodes. Sign in as a user with the admin permission.",
+      );
     download(`${nameOf(path) || "root"}.json`, exportLines({ root: path, unreadable: denied.value, znodes }));
-    hasMasks.value = znodes.some(({ acl }) => acl?.some(isMasked));
     isDone.value = true;
     return "stay" as const;
   };
@@ -47,12 +49,6 @@ export function ExportDialog({ path, onClose }: ZnodeDialogProps) {
       )}
       {denied.value > 0 && (
         <Notice tone="warn">{`The file lacks ${plural(denied.value, "subtree")} that you may not read. It is marked as incomplete.`}</Notice>
-      )}
-      {hasMasks.value && (
-        <Notice tone="warn">
-          Some ACLs lack their password hashes and cannot be imported. Export as a user with the admin
-          permission.
-        </Notice>
       )}
     </Dialog>
   );

@@ -10,7 +10,7 @@ import {
   deleteInBatches,
   untilQuiet,
 } from "../delete-found.ts";
-import type { SubtreeExport } from "../export/export-format.ts";
+import { ImportError, type SubtreeExport } from "../export/export-format.ts";
 import { inspect } from "../inspect.ts";
 import { type ActionOptions, asOneOperation, trackWrites } from "../operation.ts";
 import { absence } from "../walk/paced-walk.ts";
@@ -99,7 +99,12 @@ export async function importSubtree(
     deleted: deletions.map(({ path }) => path),
     created: plan.writes.filter(({ version }) => version === undefined),
   };
-  for (const warning of await lostRestrictions(client, replacement)) onWarning(warning);
+  const lost = await lostRestrictions(client, replacement);
+  if (lost.length > 0)
+    throw new ImportError(
+      `a secret could become public. ${lost.join(". ")}. If the new znodes may be this open, import without --prune first`,
+      "CONFLICT",
+    );
   const changes = plan.writes.length + deletions.length;
   const isAtomic = prefersAtomic && (changes <= 1 || (await fitsOneMulti(client, plan.writes, deletions)));
   const { unchanged = [] } = plan;

@@ -18,7 +18,7 @@ interface Replacement {
 }
 
 /**
- * Warns if an import deletes restricted znodes and creates more open ones. A renamed file arrives as such a pair, and
+ * Describes how an import deletes restricted znodes and creates more open ones. A renamed file arrives as such a pair, and
  * its new znode has neither the ACL nor the rules of the old one, so a secret would silently become public.
  */
 export async function lostRestrictions(client: Client, change: Replacement): Promise<string[]> {
@@ -44,7 +44,7 @@ async function lostAcls(client: Client, { deleted, created, identities }: Replac
   if (open.length === 0) return [];
   const names = (groups: readonly AclGroup[]): string => listed(groups.flatMap(({ paths }) => paths).sort());
   return [
-    `The ACL of the new ${names(open)} allows more than that of the deleted ${names(restricted)}. A renamed znode does not keep its ACL. Restrict it with: menagerie acl set`,
+    `The ACL of the new ${names(open)} allows more than that of the deleted ${names(restricted)}. A renamed znode does not keep its ACL. To keep it, rename the znode with menagerie move first`,
   ];
 }
 
@@ -71,6 +71,6 @@ async function lostRules(client: Client, { root, deleted, created }: Replacement
     if (!restrictsReads || !deleted.some(isCovered)) return [];
     const outside = created.map(({ path }) => path).filter((path) => !isCovered(path));
     if (outside.length === 0) return [];
-    return `A rule restricts reading the deleted znodes in ${top}, but does not cover the new ${listed(outside)}. If they were renamed, restrict them with: menagerie rule add`;
+    return `A rule restricts reading the deleted znodes in ${top}, but does not cover the new ${listed(outside)}. If they were renamed, restrict them with menagerie rule add first`;
   });
 }

@@ -3,6 +3,7 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { listed } from "../../actions/action-error.ts";
+import { ImportError } from "../../actions/export/export-format.ts";
 import type { Variables } from "../installation/script-environment.ts";
 import type { DirectoryListing } from "./read-directory.ts";
 
@@ -18,13 +19,17 @@ const LIST_IGNORED = [
 ];
 const LIMITS = { timeout: 30_000, maxBuffer: 64 * 1024 * 1024 };
 
-/** Warns of imported files that Git ignores, which often hold secrets. Only Git knows all its rules and tracked files. */
-export async function ignoredFileWarnings(
+const ADVICE = "import a copy outside the repository";
+
+/**
+ * Files that Git ignores often hold secrets. Only Git knows all its rules and tracked files.
+ * @throws ImportError if the listing has such a file, or if Git cannot tell
+ */
+export async function rejectIgnoredFiles(
   { directory, files, repositories }: DirectoryListing,
   env: Variables,
-): Promise<string[]> {
+): Promise<void> {
   const ignored = new Set<string>();
-  const warnings = [] as string[];
   for (const path of new Set(["", ...repositories])) {
     const cwd = join(directory, path);
     try {
@@ -32,12 +37,16 @@ export async function ignoredFileWarnings(
       for (const name of stdout.split("\0")) ignored.add(`${path}/${name}`);
     } catch {
       if (repositories.includes(path) && existsSync(join(cwd, ".gitignore")))
-        warnings.push(
-          `Git could not list the ignored files of ${cwd}. If there are any, they are imported too`,
+        throw new ImportError(
+          `Git could not list the ignored files of ${cwd}, which may hold secrets. Make git status work there, or ${ADVICE}`,
+          "BADARGUMENTS",
         );
     }
   }
   const imported = files.flatMap(({ path }) => (ignored.has(path) ? join(directory, path) : []));
-  if (imported.length > 0) warnings.push(`The import includes files that Git ignores: ${listed(imported)}`);
-  return warnings;
+  if (imported.length > 0)
+    throw new ImportError(
+      `Git ignores ${listed(imported)}, which may hold secrets. Move such files away, or to import them on purpose, ${ADVICE}`,
+      "BADARGUMENTS",
+    );
 }

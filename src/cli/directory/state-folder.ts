@@ -1,7 +1,7 @@
 import { randomUUID } from "node:crypto";
 import type { Stats } from "node:fs";
 import { lstat, mkdir, readdir, readFile, rm } from "node:fs/promises";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { ActionError } from "../../actions/action-error.ts";
 import { replaceFile } from "../../base/replace-file.ts";
 import { type NameRules, STATE_FOLDER } from "./file-names.ts";
@@ -44,7 +44,9 @@ export class StateFolder {
     const stats = await lstatIfPresent(this.path);
     if (stats?.isDirectory()) return false;
     if (stats !== undefined) throw new ActionError(`${this.path} is not a folder. Move it away.`);
-    await mkdir(this.directory, { recursive: true });
+    await mkdir(dirname(this.directory), { recursive: true });
+    // An open ACL does not make a znode public if the ensemble admits only clients with a login.
+    await mkdir(this.directory, { recursive: true, mode: 0o700 });
     await mkdir(this.path, { recursive: true, mode: 0o700 });
     return true;
   }

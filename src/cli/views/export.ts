@@ -1,9 +1,12 @@
 import { constants } from "node:buffer";
-import { writeFile } from "node:fs/promises";
+import { constants as fileConstants } from "node:fs";
+import { access, lstat, realpath, stat, writeFile } from "node:fs/promises";
 import { isMasked } from "../../actions/acl-entry.ts";
 import { readSubtree } from "../../actions/export/export.ts";
 import { EXPORT_FORMAT, type ExportedZnode } from "../../actions/export/export-format.ts";
+import { replaceFile } from "../../base/replace-file.ts";
 import { terminalSafeJson } from "../../base/text.ts";
+import { copyAcl, involvesAcl } from "../../tools/posix-acl.ts";
 import { CliError } from "../frame/cli-error.ts";
 import { withProgressBar } from "../print/progress-bar.ts";
 import type { ViewContext } from "./view-context.ts";
@@ -21,8 +24,8 @@ export async function exportToFile(
   const exported = { format: EXPORT_FORMAT, ...subtree };
   const masked = subtree.znodes.filter(({ acl }) => acl?.some(isMasked)).length;
   if (masked > 0)
-    context.err(
-      `The server hides the password hashes in ${masked} of the ACLs, so import cannot create those znodes. Log in as a user with the admin permission and export again`,
+    throw new CliError(
+      `Nothing was exported: the server hides the password hashes in ${masked} of the ACLs, so import could not create those znodes. Log in as a user with the admin permission, or export only the data with menagerie export --dir`,
     );
   let text: string;
   try {
@@ -36,12 +39,24 @@ export async function exportToFile(
     return exported;
   }
   try {
-    await writeFile(file, `${text}\n`);
+    await writePrivately(file, `${text}\n`);
   } catch (error) {
     throw new CliError(`cannot write ${file}: ${(error as Error).message}`);
   }
   context.out(`Exported ${exported.znodes.length} znodes of ${path} to ${file}`);
   return { path, file, znodes: exported.znodes.length };
+}
+
+/** A new file is for its owner alone. An existing one keeps its permissions, and also its contents if the write fails. */
+async function writePrivately(file: string, text: string): Promise<void> {
+  if ((await lstat(file).catch(() => undefined)) === undefined) return replaceFile(file, text);
+  const old = await stat(file).catch(() => undefined);
+  // A pipe, a device and a link without a target have no contents to keep.
+  if (!old?.isFile()) return writeFile(file, text, { mode: 0o600 });
+  const target = await realpath(file);
+  await access(target, fileConstants.W_OK);
+  const like = { ...old, copyAcl: involvesAcl([target]) ? copyAcl.bind(undefined, target) : undefined };
+  return replaceFile(target, text, { like });
 }
 
 /** Stops a read as soon as its JSON is certain to be too long. Three bytes of data give at least one character. */

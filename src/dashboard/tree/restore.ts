@@ -6,6 +6,7 @@ import { chosenPlan, type UndoChoice } from "../../actions/undo/session-deletion
 import { applyUndo, dryRunUndo, planUndo, type UndoPlan, UndoStoppedError } from "../../actions/undo/undo.ts";
 import type { Raise } from "../../actions/undo/undo-schedule.ts";
 import { StalePlanError } from "../../actions/undo/undo-writer.ts";
+import { widenedZnodes, wideningText } from "../../actions/undo/widened-znodes.ts";
 import { sendHistoryQuery } from "../../client/feed/send-history-query.ts";
 import type { Client } from "../../client/index.ts";
 import type { StepLine } from "../../protocol/history.ts";
@@ -59,7 +60,10 @@ export async function* previewRestore(
 export async function* restore(
   client: Client,
   request: Target &
-    Pick<RestorePreview, "from" | "to" | "fingerprint"> & { readonly zxid?: string | undefined },
+    Pick<RestorePreview, "from" | "to" | "fingerprint"> & {
+      readonly zxid?: string | undefined;
+      readonly widenAcls?: boolean | undefined;
+    },
 ): AsyncIterable<Pieces["restore"]> {
   const { from, to, zxid } = request;
   const deletion = await chosenDeletion(client, request);
@@ -74,6 +78,8 @@ export async function* restore(
       "CONFLICT",
       `${request.path} has changed since the preview. Nothing was restored.`,
     );
+  if (preview.widening !== undefined && !request.widenAcls)
+    throw new CallRejectedError("CONFLICT", `${preview.widening}. Nothing was restored.`);
   let failedRaises: readonly Raise[] = [];
   const progress = withProgress(0, async (onProgress, signal) => {
     ({ failedRaises } = await applyUndo(client, request.path, plan, { signal, onProgress }));
@@ -138,9 +144,13 @@ async function planRestore(
     .map((step) =>
       scope === "znode" && bytesOf(step) <= COMPARED_BYTES ? step : { op: step.op, path: step.path },
     );
+  const widened = await widenedZnodes(client, plan.steps);
+  // A confirmation holds only for the znodes that the preview has named.
+  hash.update(JSON.stringify(widened));
+  const widening = widened.length > 0 ? wideningText(widened) : undefined;
   const range = { from: plan.range!.from, fromTime: plan.range!.fromTime ?? null, to: plan.range!.to };
   const summary = { counts: { ...plan.counts, counter: plan.counters.size }, steps, omissions, notes };
-  return { plan, preview: { ...range, fingerprint: hash.digest("base64url"), ...summary } };
+  return { plan, preview: { ...range, fingerprint: hash.digest("base64url"), ...summary, widening } };
 }
 
 function bytesOf({ before, after }: StepLine): number {

@@ -2,7 +2,7 @@ import { splitAclEntry } from "../../actions/acl-entry.ts";
 import { IncompleteError } from "../../actions/action-error.ts";
 import { checkDeletable, deleteSubtree } from "../../actions/delete.ts";
 import { guardedMulti } from "../../actions/guarded-multi.ts";
-import { checkedAcl, planAclChange, writeAcls } from "../../actions/set-acl.ts";
+import { checkedTypedAcl, planAclChange, writeAcls } from "../../actions/set-acl.ts";
 import { aclFromEntries } from "../../actions/znode-values.ts";
 import { type ACL, type Client, op, type Stat } from "../../client/index.ts";
 import { isCode } from "../../protocol/is-code.ts";
@@ -40,7 +40,7 @@ export function aclOf(entries: readonly string[], path: string): ACL[] {
         `"${entry}" in the ACL for ${path} is not scheme:id:permissions, with permissions from cdrwa.`,
       );
   }
-  return checkedAcl(aclFromEntries(entries), path);
+  return checkedTypedAcl(aclFromEntries(entries), path);
 }
 
 /** A znode that was deleted and created again starts at version 0, so the version check alone would not notice. */

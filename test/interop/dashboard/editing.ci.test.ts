@@ -1,6 +1,6 @@
 import type { Browser } from "playwright-core";
 import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
-import { type Client, formatAcl, op } from "../../../src/client/index.ts";
+import { type Client, formatAcl, op, parseAcl } from "../../../src/client/index.ts";
 import { launchChromium, Tab } from "../../support/dashboard/browser.ts";
 import { DashboardFixture } from "../../support/dashboard/dashboard-fixture.ts";
 import { HTML } from "../../support/dashboard/sample-tree.ts";
@@ -198,6 +198,29 @@ test("a version has a link and can be restored, and so can a deleted subtree", a
   await tab.answer("Restore");
   await closed();
   expect([await stored("/conf"), await stored("/conf/child")]).toEqual(['{"max":20}', "kept"]);
+});
+
+test("a restore that opens a znode needs a confirmation of its own", async () => {
+  for (const path of ["/vault", "/vault/old"]) await zk.create(path);
+  await zk.delete("/vault/old");
+  await zk.setAcl("/vault", parseAcl("world:anyone:cdra"));
+  await tab.go("tree/vault/old");
+  await tab.press("Restore deleted znode");
+  await tab.see("The old ACL of /vault/old gives access");
+  const dialog = tab.page.getByRole("dialog");
+  expect(await dialog.getByRole("button", { name: "Restore", exact: true }).isDisabled()).toBe(true);
+  await dialog.getByRole("checkbox", { name: "Give those clients access" }).check();
+  await tab.answer("Restore");
+  await closed();
+  expect(await zk.exists("/vault/old")).not.toBeNull();
+});
+
+test("a sign-out that fails says so, and leaves the operator signed in", async () => {
+  await tab.page.route("**/api/signOut", (route) => route.fulfill({ body: "Bad gateway" }), { times: 1 });
+  await tab.press("Sign out");
+  await tab.see("you are still signed in");
+  expect(await tab.page.getByRole("button", { name: "Sign out" }).count()).toBe(1);
+  await tab.page.reload();
 });
 
 test("a visitor picks among the deletions that a restore may mean", async () => {

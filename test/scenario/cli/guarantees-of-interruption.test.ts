@@ -55,7 +55,9 @@ async function revertAsAdvised(message: string | undefined, root: string): Promi
     await firstWriteAfter(message!, root),
     root,
   ];
-  expect(await menagerie(...args, "--yes", "--auth", "ann:s3cr3t")).toMatchObject({ code: 0 });
+  expect(await menagerie(...args, "--yes", "--widen-acls", "--auth", "ann:s3cr3t")).toMatchObject({
+    code: 0,
+  });
 }
 
 /** The dashboard's pages know no zxid of their import, and refer to the history. */

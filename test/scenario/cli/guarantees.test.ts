@@ -200,6 +200,16 @@ describe.each(rowsOf(ACL_CHANGES))("a recursive ACL change through the %s", (nam
     ]);
   });
 
+  test("is not undone unless the user confirms the wider ACL", async () => {
+    const root = await newTree(1);
+    const from = zxidText(zk.lastZxid);
+    await setAcl(root, "world:anyone:cdra");
+    expect(await UNDOS[name]!(at, root, { from, widenAcls: false })).toMatch(
+      /--widen-acls|Nothing was restored/,
+    );
+    expect(await aclOf(root)).toBe("world:anyone:cdra");
+  });
+
   test("reaches every znode, and is undone as a whole", async () => {
     const root = await newTree(2);
     expect([await setAcl(root, "world:anyone:cdra"), await aclOf(`${root}/b1/n3`)]).toEqual([

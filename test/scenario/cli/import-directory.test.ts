@@ -202,7 +202,7 @@ test("a mounted ConfigMap is imported once, and other names may begin with two d
   expect(await filesAt(root)).toEqual({ "map/key": "1", "..plain": "2" });
 });
 
-test("the preview warns of files that Git ignores, unless they are tracked", async () => {
+test("an import refuses files that Git ignores, unless they are tracked", async () => {
   const dir = directoryWith({
     ".gitignore": "*.env\n",
     "conf/.env": "",
@@ -211,10 +211,11 @@ test("the preview warns of files that Git ignores, unless they are tracked", asy
   });
   for (const args of [["init"], ["add", "-f", "conf/tracked.env"]])
     execFileSync("git", args, { cwd: dir, stdio: "ignore" });
-  expect(await menagerie("import", join(dir, "conf"), "/ignored", "--dry-run")).toMatchObject({
-    code: 0,
-    err: `The import includes files that Git ignores: ${dir}/conf/.env\n`,
+  expect(await menagerie("import", join(dir, "conf"), "/ignored")).toMatchObject({
+    code: 1,
+    err: expect.stringContaining(`Nothing was imported: Git ignores ${dir}/conf/.env, which`),
   });
+  expect(await world.zk.exists("/ignored")).toBeNull();
 });
 
 test("a counter that is going to be raised is a difference", async () => {

@@ -65,7 +65,7 @@ test.each([
 
 test.each([
   ["world:anyone:cdrwa", ["", "/a"], /allows more than the specified ACL/],
-  ["auth::cdrwa,world:anyone:r,digest:bob:hash:w", [""], /allows more than the specified ACL/],
+  [`auth::cdrwa,world:anyone:r,digest:bob:${"A".repeat(27)}=:w`, [""], /allows more than the specified ACL/],
   ["auth::cdrwa", ["", "/a"], /lets more users read than the ACL of the parent/],
   ["auth::cdrwa", ["/a"], /lets more users read than the ACL of the parent/],
   ["auth::cdrwa,world:anyone:r", ["", "/a"], /^Note: The versions .*\n$/],

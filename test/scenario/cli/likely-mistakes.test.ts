@@ -1,5 +1,6 @@
 import { writeFileSync } from "node:fs";
 import { expect, test } from "vitest";
+import { digestAcl, formatAcl } from "../../../src/client/index.ts";
 import { directoryWith } from "../../support/cli/directories.ts";
 import { runMenagerie } from "../../support/cli/run-menagerie.ts";
 import { actionWorld } from "../../support/clients/action-world.ts";
@@ -13,9 +14,6 @@ test.each([
   ["get ROOT -b -x", "--base64 has no effect"],
   ["set ROOT -", "--file -"],
   ["set ROOT --file -", "standard input is empty"],
-  ["create ROOT/a --acl digest:bob:s3cr3t:r", "needs a hash"],
-  ["acl set ROOT digest:bob:s3cr3t:r", "needs a hash"],
-  ["import DIR ROOT --acl digest:bob:s3cr3t:r", "needs a hash"],
   ["import DIR ROOT", "no file in"],
   ["find ROOT --name a/b", "nothing can match"],
   ["find ROOT --older-than 2d --newer-than 1d", "nothing can match"],
@@ -23,7 +21,19 @@ test.each([
 ])("%s succeeds with a warning", async (line, warning) => {
   const result = await menagerie(line.replace("ROOT", await world.plant()).replace("DIR", directoryWith()));
   expect(result).toMatchObject({ code: 0, err: expect.stringContaining(warning) });
-  expect(result.err).not.toContain("s3cr3t");
+});
+
+test.each([
+  ["create ROOT/a --acl", "s3cr3t"],
+  ["acl set ROOT", "aLongPasswordOfLettersAndDigits1"],
+  ["import DIR ROOT --acl", "with:colon"],
+])("%s refuses the password %s in place of a hash, and offers the hash", async (line, password) => {
+  const root = await world.plant();
+  const start = line.replace("ROOT", root).replace("DIR", directoryWith({ a: "" }));
+  const { code, err } = await menagerie(`${start} digest:bob:${password}:r`);
+  expect([code, err.includes(password)]).toEqual([1, false]);
+  expect(err).toContain(formatAcl(digestAcl("bob", password, { perms: "r" })));
+  expect(await world.zk.exists(root)).toMatchObject({ aversion: 0, numChildren: 0 });
 });
 
 test.each([`acl set ROOT digest:bob:${"A".repeat(27)}=:r`, "find ROOT --larger-than 5 --smaller-than 7"])(

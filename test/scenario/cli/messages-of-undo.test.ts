@@ -66,7 +66,7 @@ test("an undo of many txns says how to continue it, and reports each tenth", () 
         t.zk.setAcl(`${t.path}/n${at}`, [{ perms: 17, id: { scheme: "world", id: "anyone" } }]),
       ),
     );
-    const { err } = await t.run(`undo ${t.path} --from ${from} --yes`);
+    const { err } = await t.run(`undo ${t.path} --from ${from} --yes --widen-acls`);
     expect(err).toMatch(
       new RegExp(
         `This takes 101 txns. If it is interrupted, run the same command again with --from ${from} --to 0x`,

@@ -169,7 +169,7 @@ describe("with a protected znode", () => {
       });
     }));
 
-  test("hidden password hashes stop a copy, and an export warns of them", () =>
+  test("hidden password hashes stop a copy and an export", () =>
     withSecret("r", async (run) => {
       expect((await run("copy P P-new")).err).toContain("the source hides the password hashes");
       expect((await run("export P")).err).toContain("hides the password hashes in 1 of the ACLs");

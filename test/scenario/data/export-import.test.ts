@@ -185,7 +185,7 @@ describe.each(Object.entries(TOOLS))("the %s", (name, tool) => {
   test("rejects an export with hidden hashes", async () => {
     const fixture = await start();
     await plant(fixture.zk, { "/m": [OPEN], "/m/bob": [READ, BOB] });
-    const text = await tool.export(fixture, "/m");
+    const text = await TOOLS.dashboard.export(fixture, "/m");
     await expectRejected(fixture, text, /"digest:bob:x:cdrwa" .* lacks its password hash/);
     await fixture.zk.set("/m", "changed");
     expect(await tool.import(fixture, text, "/m", "overwrite")).toBe("");
@@ -310,10 +310,12 @@ describe.each(Object.entries(TOOLS))("the %s", (name, tool) => {
   });
 });
 
-test("the shell warns of hidden hashes when it exports", async () => {
+test("the shell refuses an export with hidden hashes", async () => {
   const fixture = await start();
   await plant(fixture.zk, { "/m": [READ, BOB] });
-  expect(await shell(fixture, `export /m ${FILE}`)).toContain("hides the password hashes in 1 of the ACLs");
+  await expect(TOOLS.shell.export(fixture, "/m")).rejects.toThrow(
+    "hides the password hashes in 1 of the ACLs",
+  );
 });
 
 test("an unreadable znode fails the shell's export, and makes the dashboard's unfit for import", async () => {

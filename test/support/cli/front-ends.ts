@@ -129,17 +129,24 @@ export const MATCH_DELETES: Table<[path: string, name: string]> = {
   menagerie: (at, path, name) => printed(at.menagerie("find", path, "--name", name, "--delete", "--yes")),
 };
 
+interface UndoRequest {
+  readonly zxid?: string | undefined;
+  readonly from?: string;
+  /** Whether the user confirms old ACLs that allow more. Default: true. */
+  readonly widenAcls?: boolean;
+}
+
 /** Without a zxid or a point in time, each brings back the deleted subtree. */
-export const UNDOS: Table<[path: string, what?: { zxid?: string | undefined; from?: string }]> = {
+export const UNDOS: Table<[path: string, what?: UndoRequest]> = {
   menagerie: (at, path, what) => printed(at.menagerie(...undoLine(path, what))),
   shell: (at, path, what) => printed(at.shell(...undoLine(path, what))),
-  async dashboard({ dashboard }, path, { zxid, from } = {}) {
+  async dashboard({ dashboard }, path, { zxid, from, widenAcls = true } = {}) {
     const [choices] = (zxid ?? from) === undefined ? await dashboard.pieces("restoreChoices", { path }) : [];
     const target = { path, scope: "subtree", zxid, asOf: choices?.asOf };
     const preview = dashboard.pieces("restorePlan", { ...target, from }).then(([plan]) => plan!);
     return thrown(
       preview.then(({ from, to, fingerprint }) =>
-        dashboard.pieces("restore", { ...target, from, to, fingerprint }),
+        dashboard.pieces("restore", { ...target, from, to, fingerprint, widenAcls }),
       ),
     );
   },
@@ -159,8 +166,9 @@ async function notesOf(run: Promise<{ code: number; err: string }>): Promise<str
   return err;
 }
 
-function undoLine(path: string, { zxid, from }: { zxid?: string | undefined; from?: string } = {}): string[] {
-  return ["undo", ...(from === undefined ? [] : ["--from", from]), zxid ?? path, "--yes"];
+function undoLine(path: string, { zxid, from, widenAcls = true }: UndoRequest = {}): string[] {
+  const confirmations = widenAcls ? ["--yes", "--widen-acls"] : ["--yes"];
+  return ["undo", ...(from === undefined ? [] : ["--from", from]), zxid ?? path, ...confirmations];
 }
 
 export const ACL_CHANGES: Table<[path: string, acl: string]> = {

@@ -8,7 +8,7 @@ import { aclToEntries } from "../../../actions/znode-values.ts";
 import { counted } from "../../../base/text.ts";
 import { FRAME_BYTES_MAX } from "../../../protocol/frame.ts";
 import { pathAndAncestors } from "../../../protocol/path.ts";
-import { ignoredFileWarnings } from "../../directory/git-ignored.ts";
+import { rejectIgnoredFiles } from "../../directory/git-ignored.ts";
 import {
   type DirectoryListing,
   type ImportSource,
@@ -46,9 +46,8 @@ export async function importCommand(invocation: Invocation<ImportCommandFlags>):
   const input = await readInput(invocation);
   const listing = "files" in input ? input : undefined;
   const root = checkPath("files" in input ? args[1]! : (args[1] ?? input.root));
-  const sourceWarnings =
-    listing === undefined ? [] : await ignoredFileWarnings(listing, invocation.variables);
-  if (listing?.files.length === 0) sourceWarnings.push(`There is no file in ${args[0]}`);
+  if (listing !== undefined) await rejectIgnoredFiles(listing, invocation.variables).catch(reject);
+  const sourceWarnings = listing?.files.length === 0 ? [`There is no file in ${args[0]}`] : [];
   let hasDrift = false;
   // An export file may have a great many znodes, so its plain import prints only the summary.
   const isSummaryOnly = listing === undefined && !flags.prune && !flags.exitCode;
@@ -69,7 +68,7 @@ export async function importCommand(invocation: Invocation<ImportCommandFlags>):
       prefersAtomic: true,
       sourceWarnings,
       ...source.settings,
-      ...(acl !== undefined && { defaultAcl: aclToEntries(aclArgument(acl, root, invocation)) }),
+      ...(acl !== undefined && { defaultAcl: aclToEntries(aclArgument(acl, root)) }),
       async onPlanned(change) {
         preview = previewImport(change, dryRun, explain);
         hasDrift = Boolean(change.raised?.length);

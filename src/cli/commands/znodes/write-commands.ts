@@ -1,7 +1,7 @@
 import { readFile } from "node:fs/promises";
 import { checkDeletable, deleteSubtree } from "../../../actions/delete.ts";
 import { createOrReplace } from "../../../actions/put.ts";
-import { checkedAcl, planAclChange, writeAcls } from "../../../actions/set-acl.ts";
+import { checkedTypedAcl, planAclChange, writeAcls } from "../../../actions/set-acl.ts";
 import { aclToEntries } from "../../../actions/znode-values.ts";
 import { counted } from "../../../base/text.ts";
 import { OPEN_ACL, parseAcl } from "../../../client/acl.ts";
@@ -69,22 +69,9 @@ async function dataOf(
   return data;
 }
 
-/** Parses the ACL of a command line. Servers accept a password in place of its hash, which locks that user out. */
-export function aclArgument(
-  text: string,
-  path: string,
-  invocation: Invocation<SessionFlags>,
-): ReturnType<typeof parseAcl> {
-  const acl = checkedAcl(parseAcl(text), path);
-  for (const { id } of acl) {
-    const [user, hash = ""] = (id.id ?? "").split(":");
-    if (id.scheme === "digest" && !/^[A-Za-z0-9+/]{22,}=*$/.test(hash))
-      warn(
-        invocation,
-        `Warning: no login can match the entry for digest:${user}, which needs a hash and not the password. Log in as that user, and write auth::PERMISSIONS instead.`,
-      );
-  }
-  return acl;
+/** Parses the ACL of a command line. @throws ActionError if it would lock a user out */
+export function aclArgument(text: string, path: string): ReturnType<typeof parseAcl> {
+  return checkedTypedAcl(parseAcl(text), path);
 }
 
 /** `menagerie set`. */
@@ -110,7 +97,7 @@ export async function create(invocation: Invocation<CreateFlags>): Promise<numbe
   return withSession(invocation, async (context) => {
     const path = args[0]!;
     checkPath(path, flags.sequential ? "sequential" : "path");
-    const acl = flags.acl === undefined ? OPEN_ACL : aclArgument(flags.acl, path, invocation);
+    const acl = flags.acl === undefined ? OPEN_ACL : aclArgument(flags.acl, path);
     const ttl = flags.ttl === undefined ? {} : { ttlMs: Math.round(flags.ttl * 1000) };
     const options = { data, acl, mode: modeOf(flags), ...ttl };
     const created = await context.client[flags.parents ? "createAll" : "create"](path, options).catch(
@@ -165,7 +152,7 @@ export function setAcl(invocation: Invocation<AclFlags>): Promise<number> {
   const { args, flags } = invocation;
   return withSession(invocation, async ({ client, signal, isJson, err, deferTermination }) => {
     const path = checkPath(args[0]!);
-    const acl = aclArgument(args[1]!, path, invocation);
+    const acl = aclArgument(args[1]!, path);
     const result = { path, acl: aclToEntries(acl) };
     if (!flags.recursive) {
       await client.setAcl(path, acl, { aversion: flags.ifVersion });

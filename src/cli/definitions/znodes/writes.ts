@@ -246,7 +246,7 @@ export const move = defineCommand<ImportFlags>({
   group: "data",
   suggestedFor: ["mv", "rename"],
   summary: "move a subtree with its ACLs to a new path",
-  details: `The subtree is copied and then deleted, so clients can see both for a moment. A znode that changes meanwhile stays where it is, and one that is deleted meanwhile is not revived. Sequence counters are kept. ${VERSIONS_NOTE}. Rules and quotas stay at the old path, so the command warns of them, and rejects a move out of a read= rule. Ephemeral znodes cannot be moved. On an Apache server, container and TTL znodes become persistent.`,
+  details: `The subtree is copied and then deleted, so clients can see both for a moment. A znode that changes meanwhile stays where it is, and one that is deleted meanwhile is not revived. Sequence counters are kept. ${VERSIONS_NOTE}. Rules and quotas stay at the old path, so the command warns of them, and rejects a move out of a read= or write= rule. Ephemeral znodes cannot be moved. On an Apache server, container and TTL znodes become persistent.`,
   args: [
     { syntax: "<source>", description: "the root of the subtree", complete: "znode" },
     { syntax: "<destination>", description: "the new path, whose parent must exist", complete: "znode" },

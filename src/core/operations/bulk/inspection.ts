@@ -50,6 +50,7 @@ function policiesOf(context: ReadContext, path: string): SubtreePolicy[] {
         top: rule.name,
         terms: `rule ${ids.get(effectOf(rule))}`,
         restrictsReads: rule.readers !== undefined,
+        restrictsWrites: rule.writers !== undefined,
         deniesWrites: !access.may("write", rule.name),
       }),
     );
@@ -65,6 +66,7 @@ function policiesOf(context: ReadContext, path: string): SubtreePolicy[] {
       top,
       terms: `quota ${terms}`,
       restrictsReads: false,
+      restrictsWrites: false,
       deniesWrites: false,
     });
   }

@@ -1,7 +1,7 @@
 import { mkdirSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { expect } from "vitest";
-import { op } from "../../../../src/client/index.ts";
+import { op, parseAcl } from "../../../../src/client/index.ts";
 import { zxidText } from "../../../../src/protocol/zxid.ts";
 import type { CommandCases, FlagCases } from "../../../support/cli/flag-cases.ts";
 import { withSeparateLogs } from "../../../support/cli/flag-files.ts";
@@ -142,6 +142,11 @@ export default {
       await t.zk.set(`${t.path}/a`, "changed since");
       await t.ok(`undo ${zxid} --partial --yes`);
       expect([await textOf(t), await t.zk.countDescendants(t.path)]).toEqual(["data", 1]);
+    },
+    async "--widen-acls"(t) {
+      await t.zk.setAcl(t.path, parseAcl("world:anyone:cdra"));
+      await t.ok(`undo ${zxidText(t.zk.lastZxid)} --widen-acls --yes`);
+      expect((await t.zk.getAcl(t.path)).acl).toEqual(parseAcl("world:anyone:cdrwa"));
     },
     async "--dry-run"(t) {
       await t.ok(`undo ${(await threeChanges(t))[2]} --dry-run --yes`);

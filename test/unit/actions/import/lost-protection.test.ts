@@ -15,6 +15,7 @@ const rule = (top: string, terms = "read=ann") => ({
   top,
   terms,
   restrictsReads: terms.startsWith("read"),
+  restrictsWrites: true,
   deniesWrites: terms.startsWith("write"),
 });
 
@@ -42,7 +43,13 @@ test.each([
     "follows one that only restricts writes",
     [rule("/app/a", "write=ann"), rule("/app/a/x")],
     [],
-    [false, true],
+    [true, true],
+  ],
+  [
+    "leaves writes to another restriction",
+    [rule("/app/a", "write=ann")],
+    [rule("/app/b", "write=bob")],
+    [false],
   ],
 ])("a move from under a rule that %s", async (_, before, after, exposures) => {
   const lost = await lostPolicies(clientWith({ "/a": before, "/b": after }), "/a", "/b");

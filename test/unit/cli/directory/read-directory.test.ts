@@ -1,7 +1,7 @@
 import childProcess from "node:child_process";
 import fs from "node:fs";
 import { expect, test } from "vitest";
-import { ignoredFileWarnings } from "../../../../src/cli/directory/git-ignored.ts";
+import { rejectIgnoredFiles } from "../../../../src/cli/directory/git-ignored.ts";
 import { listDirectory, readDirectory } from "../../../../src/cli/directory/read-directory.ts";
 import { directoryWith } from "../../../support/cli/directories.ts";
 import { replace } from "../../../support/replace.ts";
@@ -52,7 +52,7 @@ test.each([
   ]);
 });
 
-test("each nested repository is asked for its ignored files, also after a failure", async () => {
+test("each nested repository is asked for its ignored files, and must answer if it has a .gitignore", async () => {
   const directory = directoryWith({
     ".gitignore": "",
     key: "",
@@ -68,8 +68,8 @@ test("each nested repository is asked for its ignored files, also after a failur
     (_git: string, args: string[], _options: object, done: (...result: unknown[]) => void) =>
       args.includes(`${directory}/b`) ? done(null, { stdout: "gone\0key\0" }) : done(new Error("failed")),
   );
-  expect(await ignoredFileWarnings(await listDirectory(directory), {})).toEqual([
-    expect.stringContaining(`ignored files of ${directory}/a.`),
-    `The import includes files that Git ignores: ${directory}/b/key`,
-  ]);
+  const check = async () => rejectIgnoredFiles(await listDirectory(directory), {});
+  await expect(check()).rejects.toThrow(`ignored files of ${directory}/a,`);
+  fs.rmSync(`${directory}/a/.gitignore`);
+  await expect(check()).rejects.toThrow(`Git ignores ${directory}/b/key,`);
 });

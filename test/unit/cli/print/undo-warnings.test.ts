@@ -46,7 +46,10 @@ test.each([0, 1])(
     for (const root of roots) await world.protect(root, "cr");
     const steps = roots.map((root, index) => creating(`${root}/${index === at ? "0000000003" : "plain"}`));
     await expect(
-      undo({ yes: true }, [...steps, ...roots.map((path) => ({ type: "note", text: "", path, counter: 9 }))]),
+      undo({ yes: true, widenAcls: true }, [
+        ...steps,
+        ...roots.map((path) => ({ type: "note", text: "", path, counter: 9 })),
+      ]),
     ).rejects.toThrow(`children of ${roots[at]} may sort`);
   },
 );

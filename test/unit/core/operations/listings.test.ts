@@ -211,6 +211,7 @@ describe("an inspection", () => {
       ["/a/y", "rule 1", true],
       ["/a/z", "rule 2", false],
     ]);
+    expect(policies().map(({ restrictsWrites }) => restrictsWrites)).toEqual([true, true, true]);
   });
 
   test.each(["an ACL", "a rule"])("omits the limits of a quota that %s hides", (by) => {

@@ -135,7 +135,7 @@ describe("undo", () => {
   test("restores an ACL, but never one whose hashes are masked", async () => {
     const from = await created("/y");
     await zk.setAcl("/y", ONLY_ALICE);
-    await online(`undo --from ${from} /y --yes ${ALICE}`);
+    await online(`undo --from ${from} /y --yes --widen-acls ${ALICE}`);
     expect((await zk.getAcl("/y")).acl).toEqual(parseAcl("world:anyone:cdrwa"));
     const { stat } = await zk.create("/z", { acl: [...ONLY_ALICE, ...parseAcl("world:anyone:r")] });
     await zk.delete("/z");

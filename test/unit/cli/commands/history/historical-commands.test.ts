@@ -287,7 +287,7 @@ describe("an undo", () => {
     const root = await world.plant();
     await world.protect(root, "cr");
     const undo = (...steps: object[]) =>
-      run("undo 0x5", { yes: true }, [...steps, counterOf(root, 9)], { client: world.zk });
+      run("undo 0x5", { yes: true, widenAcls: true }, [...steps, counterOf(root, 9)], { client: world.zk });
     expect(await undo()).toMatchObject({
       out: ["Undone with 0 changes."],
       err: [expect.anything(), expect.stringContaining("could not be raised to 9")],
@@ -434,7 +434,7 @@ test.each([0, 1])("an undo fails if counter %i of two is essential and stays too
   for (const root of roots) await world.protect(root, "cr");
   const { error } = await run(
     "undo 0x5",
-    { yes: true },
+    { yes: true, widenAcls: true },
     [creating(`${roots[at]}/0000000003`), ...roots.map((root) => counterOf(root, 9))],
     { client: world.zk },
   );

@@ -1,0 +1,62 @@
+import { execFile } from "node:child_process";
+import { chmodSync, existsSync, lstatSync, readdirSync, readFileSync, statSync, symlinkSync } from "node:fs";
+import { join } from "node:path";
+import { promisify } from "node:util";
+import { expect, test } from "vitest";
+import { directoryWith } from "../../support/cli/directories.ts";
+import { runMenagerie } from "../../support/cli/run-menagerie.ts";
+import { actionWorld } from "../../support/clients/action-world.ts";
+
+const world = actionWorld();
+const PROGRAM = join(import.meta.dirname, "../../../dist/bin/menagerie.js");
+const menagerie = (...args: string[]) => runMenagerie([...args, "--server", world.server.connectString]);
+const modeOf = (path: string): number => statSync(path).mode & 0o777;
+
+test("a new file and a new directory are private, and existing ones keep their modes", async () => {
+  const root = await world.plant("/a");
+  for (const [flags, created, chosen] of [
+    [[], 0o600, 0o640],
+    [["--dir"], 0o700, 0o755],
+  ] as const) {
+    const path = join(directoryWith(), "export");
+    await menagerie("export", root, ...flags, path);
+    expect(modeOf(path)).toBe(created);
+    chmodSync(path, chosen);
+    expect(await menagerie("export", root, ...flags, path)).toMatchObject({ code: 0 });
+    expect(modeOf(path)).toBe(chosen);
+  }
+});
+
+test("a symbolic link stays, and its target gets the export", async () => {
+  const directory = directoryWith({ target: "old" });
+  symlinkSync("target", join(directory, "link"));
+  await menagerie("export", await world.plant(), join(directory, "link"));
+  expect(lstatSync(join(directory, "link")).isSymbolicLink()).toBe(true);
+  expect(readFileSync(join(directory, "target"), "utf8")).toContain("znodes");
+});
+
+test("an export that cannot be written leaves the previous file", async () => {
+  const root = await world.plant();
+  await world.zk.set(root, "x".repeat(200_000));
+  const directory = directoryWith({ nightly: "yesterday" });
+  const args = ["export", root, join(directory, "nightly"), "--server", world.server.connectString];
+  const limited = promisify(execFile)("sh", [
+    "-c",
+    'ulimit -f 64; exec "$@"',
+    "sh",
+    process.execPath,
+    PROGRAM,
+    ...args,
+  ]);
+  await expect(limited).rejects.toMatchObject({ code: 1, stderr: expect.stringContaining("EFBIG") });
+  expect(readdirSync(directory)).toEqual(["nightly"]);
+  expect(readFileSync(join(directory, "nightly"), "utf8")).toBe("yesterday");
+});
+
+test("an export with hidden password hashes writes nothing", async () => {
+  const root = await world.plant();
+  await world.protect(root, "r");
+  const file = join(directoryWith(), "export");
+  expect(await menagerie("export", root, file)).toMatchObject({ code: 1 });
+  expect(existsSync(file)).toBe(false);
+});
