@@ -257,6 +257,7 @@ const REAL: Faults = {
       secureClientPort: "0",
       secureClientPortAddress: "127.0.0.1",
       "ssl.keyStore.location": store,
+      "ssl.trustStore.location": store,
     });
     return examine([at(port)], () =>
       failingClient(port, "unsuccessful_handshake", { tls: { ca: issuer.pem } }, server.secureClientPort!),
