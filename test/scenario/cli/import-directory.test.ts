@@ -233,8 +233,8 @@ test.each([
   ["/secret", ["--acl", "auth::cdrwa"], false],
   ["", [], false],
 ])(
-  "with a restricted ROOT%s and %j, renaming a file warns of its ACL: %s",
-  async (restricted, flags, warns) => {
+  "with a restricted ROOT%s and %j, renaming a file is refused: %s",
+  async (restricted, flags, isRefused) => {
     const root = await world.plant("/secret");
     const login = ["--auth", "ann:s3cr3t"];
     await menagerie("acl", "set", "-R", root + restricted, "auth::cdrwa", ...login);
@@ -247,12 +247,13 @@ test.each([
       ...flags,
       ...login,
     );
-    expect(code).toBe(0);
-    expect(err.includes(`${root}/renamed allows more than that of the deleted ${root}/secret`)).toBe(warns);
+    expect(code).toBe(isRefused ? 1 : 0);
+    const reason = `${root}/renamed allows more than that of the deleted ${root}/secret`;
+    expect(err.includes(reason)).toBe(isRefused);
   },
 );
 
-test("renaming a file that a rule hides gets a warning", async () => {
+test("renaming a file that a rule hides is refused", async () => {
   await using server = await startWithDashboard();
   const variables = { MENAGERIE_SERVER: server.address };
   await runMenagerie(["init-admin", "root"], { variables, readInput: async () => Buffer.from("s3cr3t\n") });
@@ -261,4 +262,5 @@ test("renaming a file that a rule hides gets a warning", async () => {
   await asAdmin("rule", "add", "subtree /site/secret block");
   const { err } = await asAdmin("import", directoryWith({ renamed: "x" }), "/site", ...SYNC);
   expect(err).toContain("does not cover the new /site/renamed");
+  expect((await asAdmin("ls", "-1", "/site")).out).toBe("secret\n");
 });

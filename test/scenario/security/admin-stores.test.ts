@@ -82,6 +82,15 @@ test.each(["zookeeper.client.secure=true", ""])("nor does --ca, with %j beside t
   };
   expect(await errorWith(testCa.revocationList([stolen]))).toContain("its certificate is revoked");
   expect(await errorWith(testCa.revocationList([]))).toContain(ADMITTED);
+  expect(await errorWith("damaged")).toMatch(/crl.*(revocation list|CRL)/);
+});
+
+test("a list also applies with --ca if a store is unusable", async () => {
+  const stolen = testCa.issue("admin");
+  const { flagsWith, write, admin } = await started(TRUSTS_ADDRESS, stolen);
+  const flags = flagsWith({ trustStore: "damaged", crl: testCa.revocationList([stolen]) });
+  const { err } = await run(`leader transfer ${flags} ${admin} --ca ${write("ca", testCa.pem)}`);
+  expect(err).toContain("its certificate is revoked");
 });
 
 test("an unusable store is named if the call fails", async () => {
