@@ -94,8 +94,8 @@ export async function takeBackup(
   };
   const own = await ownBranch(branches, now, (branch) => runIn(branch).ancestryOf(now));
   if (own !== undefined) {
-    // A plain restore passes over a branch that has not grown since another began. An idle original therefore takes
-    // a full backup, or that restore would give it the copy's data.
+    // A branch that has not grown since another began looks abandoned. An idle original therefore takes a full backup,
+    // or the copy's backups would stop warning of it.
     const seemsEnded =
       now.zxid === own.parts.at(-1)!.to.zxid &&
       branches.some((other) => other !== own && endsBefore(own, other));

@@ -1,14 +1,14 @@
 import { Fifo } from "../../base/fifo.ts";
 import { markedCounter } from "../../protocol/counter-marker.ts";
 import type { ChangeLine, HistoryLine, RangeLine } from "../../protocol/history.ts";
-import { parentOf } from "../../protocol/path.ts";
+import { pathAndAncestors } from "../../protocol/path.ts";
 import { isRulePath } from "../../protocol/rules.ts";
 import { type Zxid, zxidText } from "../../protocol/zxid.ts";
 import type { FindActor } from "../actor-journal.ts";
 import { HistoryUnavailableError } from "../history-errors.ts";
 import type { HistoricalChange } from "../history-types.ts";
 import { isBeyondIndex, keysOfPaths } from "../index/keys.ts";
-import type { Held, PartialTree } from "../replay/partial-tree.ts";
+import type { Held } from "../replay/partial-tree.ts";
 import { beforeReach, gapAfter, replayAfter, timeOfZxid } from "../replay/reach.ts";
 import { heldFor, Replay } from "../replay/replay.ts";
 import { checkDepth } from "./depth-limit.ts";
@@ -105,7 +105,7 @@ export class ChangeList {
     try {
       await replay.skipTo(Math.min(from, replay.end) as Zxid);
       for await (const changes of replay.changes(this.#context.scope, replay.end))
-        yield* await this.#visible(changes, replay.tree);
+        yield* await this.#visible(changes);
       return replay.end < this.#to ? gapAfter(replay.end) : undefined;
     } catch (error) {
       if (error instanceof HistoryUnavailableError) return error;
@@ -114,7 +114,7 @@ export class ChangeList {
   }
 
   /** A znode's ACL protects the names of its children, so all ancestors within the scope must be readable too. */
-  async #visible(changes: readonly HistoricalChange[], tree: PartialTree): Promise<HistoricalChange[]> {
+  async #visible(changes: readonly HistoricalChange[]): Promise<HistoricalChange[]> {
     const { access, scope, turns } = this.#context;
     const hidden = new Set<string>();
     for (const { path, zxid, before, after } of changes) {
@@ -122,14 +122,11 @@ export class ChangeList {
     }
     const visible: HistoricalChange[] = [];
     for (const change of changes) {
-      const { path, zxid } = change;
+      const { path } = change;
       checkDepth(path, scope.path);
-      for (let at = path; !hidden.has(at) && access.mayRead(at, tree.aclOf(at), zxid); at = parentOf(at)!) {
-        if (turns.isOver(at.length)) await turns.next();
-        if (at !== scope.path) continue;
-        visible.push(change);
-        break;
-      }
+      const isHidden = hidden.size > 0 && pathAndAncestors(path).some((each) => hidden.has(each));
+      if (!isHidden && access.mayReadAncestors(change, scope.path)) visible.push(change);
+      if (turns.isOver(path.length)) await turns.next();
     }
     // Nobody may read the markers that raise a sequence counter, and few the rules. Neither is an application's data.
     const countOwn = (all: readonly HistoricalChange[]) =>

@@ -5,7 +5,7 @@ const SHOWN_LENGTH = 80;
 
 /**
  * Rejects a znode that lies too deep for a query. The permission to see a znode depends on all its ancestors, so the
- * cost of a chain of nested znodes grows with the cube of its length.
+ * cost of a chain of nested znodes grows with the square of its length.
  *
  * @param top the path of the query. The caller may not be allowed to know the names below it.
  * @throws InvalidQueryError

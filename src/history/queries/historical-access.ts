@@ -1,9 +1,10 @@
 import { LastAcls } from "../../core/access/historical-acls.ts";
 import type { ReadPolicy } from "../../core/access/read-policy.ts";
 import { Perms } from "../../core/auth/perms.ts";
+import { parentOf } from "../../protocol/path.ts";
 import type { ACL } from "../../protocol/records/data.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
-import { type HistoricalZnode, isInScope, type Scope } from "../history-types.ts";
+import { type HistoricalChange, type HistoricalZnode, isInScope, type Scope } from "../history-types.ts";
 import { aclChangesAfter } from "../replay/acl-changes.ts";
 import type { Archive } from "../replay/archive.ts";
 
@@ -38,6 +39,22 @@ export class HistoricalAccess {
     const viewer = this.#viewer;
     if (viewer === undefined) return true;
     return viewer.mayRead(path, acl, zxid, this.#later) && !viewer.isHiddenByAncestor(path);
+  }
+
+  /**
+   * Whether the viewer may read the ancestors of a changed znode up to `top`, then and now. Calling {@link mayRead} for
+   * each would descend from the root each time, which is quadratic in the depth.
+   */
+  mayReadAncestors({ path, zxid, ancestorAcls }: HistoricalChange, top: string): boolean {
+    const viewer = this.#viewer;
+    if (viewer === undefined) return true;
+    for (const { pathLength, acl } of [...ancestorAcls, ...viewer.presentAncestorAcls(path)])
+      if (pathLength >= top.length && !viewer.allows(acl)) return false;
+    for (let at = path; at !== top; ) {
+      at = parentOf(at)!;
+      if (!viewer.rulesAllow(at) || viewer.lockedAt(at, this.#later) >= zxid) return false;
+    }
+    return true;
   }
 
   /** Whether the viewer may see the password hashes in this ACL. */

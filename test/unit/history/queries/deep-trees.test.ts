@@ -1,8 +1,11 @@
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
+import { sendHistoryQuery } from "../../../../src/client/feed/send-history-query.ts";
 import { op } from "../../../../src/client/index.ts";
+import { DataTree } from "../../../../src/core/tree/data-tree.ts";
 import { runQuery } from "../../../../src/history/queries/run-query.ts";
 import type { HistoryQuery } from "../../../../src/protocol/history.ts";
 import { startTestServer, type TestServer } from "../../../../src/testing/index.ts";
+import { collect } from "../../../support/clients/action-world.ts";
 import { HistoryFixture } from "../../../support/history/history-fixture.ts";
 import { txnsIn } from "../../../support/history/history-model.ts";
 
@@ -47,7 +50,7 @@ test.each(QUERIES)(
   async (query) => {
     const { lines, turns } = await run({ ...query, path: "/a" });
     expect(lines).toBe(1000);
-    expect(turns).toBeGreaterThan(query.queryType === "changes" ? 1000 : 1);
+    expect(turns).toBeGreaterThan(1);
     await expect(run({ ...query, path: "/b" })).rejects.toThrow(
       "at most 1000 levels of the tree, and /b has",
     );
@@ -63,4 +66,15 @@ test("the undo of one txn is rejected if that has changed a deeper znode", async
 
 test("a query with a lower depth is not affected by a deeper znode", async () => {
   expect(await run({ queryType: "changes", path: "/b", depth: 2 })).toMatchObject({ lines: 3 });
+});
+
+test("a server looks up a few paths for each listed change, however deep that is", async () => {
+  const zk = await server.connect();
+  const lookup = vi.spyOn(DataTree.prototype, "lookup");
+  onTestFinished(() => lookup.mockRestore());
+  const lines = await collect(sendHistoryQuery(zk, { queryType: "changes", path: "/a", depth: 199 }));
+  const changes = lines.filter(({ type }) => type === "change").length;
+  expect(changes).toBe(200);
+  expect(lookup.mock.calls.length).toBeGreaterThan(changes);
+  expect(lookup.mock.calls.length).toBeLessThan(30 * changes);
 });
