@@ -77,7 +77,9 @@ export const DRILLS: readonly Drill[] = [
       const restored = join(op.site.settings.directory, "restored");
       const copy = async (): Promise<string> => op.saveFiles(await op.leader(), "restored/version-2");
       await loseEverything(op, op.isApache ? copy : backUp(op), async () => {
-        if (!op.isApache) await op.programs.mustRun("restore", "backups", "--data-dir", restored);
+        // The copy of Apache's files keeps the sessions. Those that a restore ends on purpose would count as lost.
+        if (!op.isApache)
+          await op.programs.mustRun("restore", "backups", "--data-dir", restored, "--keep-sessions");
         for (const server of op.members) server.replaceFiles(join(restored, "version-2"));
         await op.start();
       });
