@@ -44,21 +44,16 @@ test("a query uses the history request and not the change feed", async () => {
   expect(feedRequests).not.toHaveBeenCalled();
 });
 
-test("a client falls back to the feed, with its identities, once a server has rejected the opcode", async () => {
+test("a query names --data-dir if its server rejects the opcode", async () => {
   const { zk } = await setUp();
   const { write } = SocketLink.prototype;
-  let requests = 0;
   vi.spyOn(SocketLink.prototype, "write").mockImplementation(function (this: SocketLink, bytes) {
     const frame = Buffer.from(bytes);
-    if (frame.length >= 12 && frame.readInt32BE(8) === HISTORY_OPCODE) {
-      requests++;
+    if (frame.length >= 12 && frame.readInt32BE(8) === HISTORY_OPCODE)
       frame.writeInt32BE(HISTORY_OPCODE + 1, 8);
-    }
     write.call(this, frame);
   });
-  expect(await values(zk)).toEqual([DATA, "short"]);
-  expect(await values(zk)).toEqual([DATA, "short"]);
-  expect(requests).toBe(1);
+  await expect(values(zk)).rejects.toThrow(/does not support history queries.*--data-dir/);
 });
 
 test("a result that loses its connection after the first page is reported as incomplete", async () => {
