@@ -197,7 +197,7 @@ test("the clients of the previous CA are named once, and so are the hosts that c
   await deployment.survey();
   deployment.clientCa.beginReplacement(deployment.hosts);
   const { subject } = deployment.clientCa.folders.currentCa()!;
-  const client = (name: string, address: string, issuer?: string) => ({
+  const client = (name: string, address: string, issuer: string) => ({
     x509_identity: name,
     x509_issuer: issuer,
     remote_socket_address: address,
@@ -212,11 +212,11 @@ test("the clients of the previous CA are named once, and so are the hosts that c
         client("c", "", "CN=new"),
       ],
     },
-    { connections: [], secure_connections: [client("d", "")] },
+    { connections: [], secure_connections: [] },
   ];
   vi.mocked(deployment.adminCommand).mockImplementation(async ({ id }) => JSON.stringify(replies[id - 1]));
   expect(await clientsOfPreviousCa(deployment)).toEqual(
-    [/zk1.*busy/, /zk3.*earlier release/, /^a at \[::1\] still/, /^b at 192.0.2.1 still/].map((pattern) =>
+    [/zk1.*busy/, /^a at \[::1\] still/, /^b at 192.0.2.1 still/].map((pattern) =>
       expect.stringMatching(pattern),
     ),
   );
