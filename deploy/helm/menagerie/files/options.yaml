@@ -298,6 +298,7 @@ ssl.keyStore.location: {}
 ssl.keyStore.password: {}
 ssl.keyStore.passwordPath: {}
 ssl.keyStore.type: {"pattern":"(?i)^(jks|pem|pkcs12|bcfks)?$","allowed":"jks, pem, pkcs12, bcfks"}
+ssl.metricsOnlySubject: {}
 ssl.ocsp: {}
 ssl.protocol: {}
 ssl.quorum.allowReverseDnsLookup: {}
