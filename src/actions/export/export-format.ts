@@ -7,7 +7,7 @@ import { ActionError } from "../action-error.ts";
 import { convertForeignExport } from "./foreign-exports.ts";
 
 export const EXPORT_FORMAT = "menagerie-znodes/1";
-const ACCEPTED_FORMATS = `The accepted formats are the JSON of menagerie export (the format "${EXPORT_FORMAT}", a root and a list of znodes), the exports of ZooNavigator and zk-shell, and for menagerie import a directory`;
+export const ACCEPTED_FORMATS: string = `The accepted formats are the JSON of menagerie export (the format "${EXPORT_FORMAT}", a root and a list of znodes), the exports of ZooNavigator and zk-shell, and for menagerie import a directory`;
 
 /** A znode of an export. Its data is in `data` if it is null or valid UTF-8, and otherwise in `dataBase64`. */
 export interface ExportedZnode {
