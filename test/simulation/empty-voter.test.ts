@@ -1,6 +1,7 @@
 // When a quorum with an empty voter serves, and when it waits (docs/internals/repair.md#waiting-for-an-absent-voter).
 import { describe, expect, it } from "vitest";
 import { ScriptedCluster, type ScriptedClusterOptions } from "../../sim/damage/scripted-cluster.ts";
+import { DATA_DIRECTORY } from "../../sim/observe/durable-view.ts";
 import { CONFIG_FILE } from "../../sim/virtual/virtual-config.ts";
 import type { VirtualMember } from "../../sim/virtual/virtual-member.ts";
 import { createPrng } from "../../src/base/prng.ts";
@@ -10,7 +11,11 @@ import { leaderOf } from "./script.ts";
 
 const INIT_LIMIT_MS = 2000;
 const ALL = [1, 2, 3];
+const FIRST_LOG = `${DATA_DIRECTORY}log.100000001`;
+/** Long enough for every member to record the last write as committed. */
+const RECORDED_MS = 1500;
 
+type Files = readonly (readonly [path: string, bytes: Uint8Array])[];
 type Outcome = "serves" | "loses the write" | "stalls" | `waits for ${number}`;
 
 const linesOf = (sids: readonly number[]): string[] =>
@@ -61,6 +66,16 @@ class Site {
     }
   }
 
+  /** Replaces the logs of a stopped server, as a mount does, and returns those that it had. */
+  swapLogs(sid: number, logs: Files = []): Files {
+    const member = this.member(sid);
+    const files: Files = member.disk.paths().map((path) => [path, member.disk.get(path)!]);
+    const isLog = ([path]: Files[number]): boolean => path.startsWith(`${DATA_DIRECTORY}log.`);
+    member.emptyDisk();
+    for (const [path, bytes] of [...files.filter((file) => !isLog(file)), ...logs]) member.disk.put(path, bytes);
+    return files.filter(isLog);
+  }
+
   async advance(ms: number): Promise<void> {
     await this.cluster.clock.advance(ms);
   }
@@ -94,7 +109,7 @@ class Site {
   }
 
   /** Founds the ensemble, and writes `/late` without those `behind`. Then all fail, and some lose their disks. */
-  async loseDisks(behind: readonly number[], emptied: readonly number[]): Promise<void> {
+  async loseDisks(behind: readonly number[], emptied: readonly number[], idleMs = 0): Promise<void> {
     const all = this.cluster.members.map(({ sid }) => sid);
     await this.found(all);
     this.kill(...behind);
@@ -102,6 +117,7 @@ class Site {
       all.filter((sid) => !behind.includes(sid)),
       "/late",
     );
+    if (idleMs > 0) await this.advance(idleMs);
     this.kill(...all);
     this.empty(...emptied);
   }
@@ -345,8 +361,7 @@ describe("after a lost disk", () => {
     Site.run({}, async (site) => {
       await site.loseDisks([], [2]);
       const { disk } = site.member(3);
-      const log = "/data/version-2/log.100000001";
-      disk.put(log, Buffer.from(disk.get(log)!).fill(0x55, 0, 4000));
+      disk.put(FIRST_LOG, Buffer.from(disk.get(FIRST_LOG)!).fill(0x55, 0, 4000));
       site.start(...ALL);
       expect(await site.outcome(ALL, "/late")).toBe("serves");
     }));
@@ -428,4 +443,29 @@ describe("after a lost disk", () => {
       });
     }
   });
+});
+
+describe("with a missing log volume", () => {
+  it.each([0, 3000])("a holder that starts after %i ms is waited for until it is mounted", (delayMs) =>
+    Site.run({}, async (site) => {
+      await site.loseDisks([1], [2], RECORDED_MS);
+      const logs = site.swapLogs(3);
+      site.start(1, 2);
+      await site.advance(delayMs);
+      site.start(3);
+      expect(await site.outcome([1, 2], "/late")).toBe("waits for 3");
+      site.kill(3);
+      site.swapLogs(3, logs);
+      site.start(3);
+      expect(await site.outcome(ALL, "/late")).toBe("serves");
+    }),
+  );
+
+  it("a voter is not waited for if the leader has all that it has recorded", () =>
+    Site.run({}, async (site) => {
+      await site.loseDisks([], [2], RECORDED_MS);
+      site.swapLogs(3);
+      site.start(...ALL);
+      expect(await site.outcome(ALL, "/late")).toBe("serves");
+    }));
 });
