@@ -380,6 +380,29 @@ describe("after a lost disk", () => {
       }),
   );
 
+  it("a holder that returns damaged does not end the wait while it alone can read the write", () =>
+    Site.run({}, async (site) => {
+      await site.found(ALL);
+      site.kill(1);
+      await site.call([3], (client) => client.exists("/"));
+      await site.advance(RECORDED_MS);
+      const { disk } = site.member(3);
+      const record = disk.get(`${DATA_DIRECTORY}safety.committed`)!.slice();
+      await site.write([3], "/late");
+      site.kill(2, 3);
+      site.empty(2);
+      // The holder has no proof of the write, and no peer can supply the damaged record before it.
+      const log = Buffer.from(disk.get(FIRST_LOG)!);
+      log[log.indexOf("/late") - 110]! ^= 0xff;
+      site.member(3).disk.put(FIRST_LOG, log);
+      site.member(3).disk.put(`${DATA_DIRECTORY}safety.committed`, record);
+      site.start(1, 2);
+      await site.advance(INIT_LIMIT_MS + 500);
+      site.start(3);
+      expect(await site.outcome([1, 2], "/late")).toBe("waits for 3");
+      expect(site.member(3).peer!.isDamaged).toBe(true);
+    }));
+
   it("a holder that returns ends the wait long before initLimit", () =>
     Site.run({ settings: ["initLimit=200"] }, async (site) => {
       await site.loseDisks([1], [2]);

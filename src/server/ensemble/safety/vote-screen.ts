@@ -22,7 +22,7 @@ import { aheadOfEnsemble, isRejected, otherEnsemble, relationOf } from "../../..
 import type { NotificationReceived } from "../../../core/zab/peer-io.ts";
 import { JuteError, JuteReader } from "../../../protocol/jute-reader.ts";
 import { JuteWriter } from "../../../protocol/jute-writer.ts";
-import { counterOf, ZXID_NONE, ZXID_ZERO, type Zxid, zxidText } from "../../../protocol/zxid.ts";
+import { counterOf, epochOf, ZXID_NONE, ZXID_ZERO, type Zxid, zxidText } from "../../../protocol/zxid.ts";
 import { type RepairContext, validityTicks } from "../repair/repair-context.ts";
 import { asVersion1, claimIn, type RepairMessage, withRepairMessage } from "../repair/repair-wire.ts";
 
@@ -122,7 +122,7 @@ export class VoteScreen {
     const before = this.#senders.get(from);
     const isMember = isKnown(from, machine.view);
     sender.isIgnored = this.#ignores(sender);
-    if (isMember) this.#note(sender, before);
+    if (isMember) this.#note(sender, before, message);
     if (sender.isIgnored || (isLooking && this.#senders.get(vote.leader)?.isIgnored)) {
       if (isLooking) step({ ...input, payload: abstention(from, vote) });
       return false;
@@ -307,11 +307,11 @@ export class VoteScreen {
   /**
    * Records a member's latest notification, and restarts this member's search if the sender's history requires that.
    */
-  #note(sender: Sender, before: Sender | undefined): void {
+  #note(sender: Sender, before: Sender | undefined, message: RepairMessage | undefined): void {
     const { machine, ports, step } = this.#context;
     const { sid } = sender.history;
     this.#senders.set(sid, sender);
-    machine.lineage!.announced.set(sid, sender.history);
+    machine.lineage!.announced.set(sid, withReadable(sender.history, message));
     const { currentEpoch, isGuessed, lastZxid } = sender.history;
     if (sender.vote.state === "looking" && !isGuessed && currentEpoch === 0 && lastZxid <= ZXID_ZERO)
       machine.lineage!.seenEmptyAtMs.set(sid, this.#context.ports.clock.now().elapsedMs);
@@ -403,6 +403,13 @@ export class VoteScreen {
       return guess;
     }
   }
+}
+
+/** A damaged sender is no candidate, so only its request for records shows how far its data reaches. */
+function withReadable(history: History, message: RepairMessage | undefined): History {
+  if (message === undefined || message.kind === "lineage") return history;
+  const lastZxid = Math.max(history.lastZxid, claimIn(message).readable, ZXID_ZERO) as Zxid;
+  return { ...history, currentEpoch: Math.max(history.currentEpoch, epochOf(lastZxid)), lastZxid };
 }
 
 /** A vote that nobody counts, but to which a serving member replies. It has no configuration that could be adopted. */
