@@ -492,3 +492,18 @@ describe("with a missing log volume", () => {
       expect(await site.outcome(ALL, "/late")).toBe("serves");
     }));
 });
+
+it("an observer that keeps no log has not lost one", () =>
+  Site.run({ observers: 1, settings: ["syncEnabled=false"] }, async (site) => {
+    await site.found(ALL);
+    await site.call([1], (client) => Promise.all(range(1, 600).map((n) => client.create(`/n${n}`))));
+    for (const _ of ["first", "second"]) {
+      site.start(4);
+      expect(await site.serve([4])).toBe(true);
+      await site.advance(RECORDED_MS);
+      site.kill(4);
+    }
+    const paths = site.member(4).disk.paths();
+    expect(paths).toContain(`${DATA_DIRECTORY}safety.committed`);
+    expect(paths.filter((path) => path.includes("damaged"))).toEqual([]);
+  }));
