@@ -491,6 +491,19 @@ describe("with a missing log volume", () => {
       site.start(...ALL);
       expect(await site.outcome(ALL, "/late")).toBe("serves");
     }));
+
+  it("a majority serves only when one of its logs is back", () =>
+    Site.run({}, async (site) => {
+      await site.loseDisks([], [], RECORDED_MS);
+      const logs = site.swapLogs(2);
+      site.swapLogs(3);
+      site.start(...ALL);
+      expect(await site.outcome(ALL)).toBe("stalls");
+      site.kill(2);
+      site.swapLogs(2, logs);
+      site.start(2);
+      expect(await site.outcome(ALL, "/late")).toBe("serves");
+    }));
 });
 
 it("an observer that keeps no log has not lost one", () =>
