@@ -6,6 +6,7 @@ import { runRecoveryCase } from "../../sim/recovery/recovery-run.ts";
 describe("a sample of the recovery matrix", { timeout: 60_000 }, () => {
   it.each([
     ["torn,lagging,wiped/late", 3],
+    ["intact,wiped,torn/together", 3],
     ["torn,lagging,wiped-no-autocreate/late", 3],
     ["hot-copy,wiped,wiped/manual", 3],
     ["early-hot-copy,wiped,wiped/manual", 3],

@@ -312,6 +312,8 @@ export class VoteScreen {
     const { sid } = sender.history;
     this.#senders.set(sid, sender);
     machine.lineage!.announced.set(sid, withReadable(sender.history, message));
+    if (message?.kind === "damaged") machine.lineage!.damaged.add(sid);
+    else machine.lineage!.damaged.delete(sid);
     const { currentEpoch, isGuessed, lastZxid } = sender.history;
     if (sender.vote.state === "looking" && !isGuessed && currentEpoch === 0 && lastZxid <= ZXID_ZERO)
       machine.lineage!.seenEmptyAtMs.set(sid, this.#context.ports.clock.now().elapsedMs);
