@@ -72,7 +72,8 @@ class Site {
     const files: Files = member.disk.paths().map((path) => [path, member.disk.get(path)!]);
     const isLog = ([path]: Files[number]): boolean => path.startsWith(`${DATA_DIRECTORY}log.`);
     member.emptyDisk();
-    for (const [path, bytes] of [...files.filter((file) => !isLog(file)), ...logs]) member.disk.put(path, bytes);
+    for (const [path, bytes] of [...files.filter((file) => !isLog(file)), ...logs])
+      member.disk.put(path, bytes);
     return files.filter(isLog);
   }
 
