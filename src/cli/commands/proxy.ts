@@ -137,6 +137,7 @@ export async function startProxy(
       flags,
       variables,
       lentOptions,
+      ownSasl: flags.saslMovesOnly === true ? credentials.sasl : undefined,
       advice:
         "Give the proxy its application's login, such as a certificate from `menagerie certs client NAME`",
       warn: (text) => log.warn({}, text),

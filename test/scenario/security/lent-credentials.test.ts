@@ -10,8 +10,9 @@ import { firstFailure, secureServer, testCa, tlsAs } from "../../support/securit
 
 const REFUSED = "has an administrator's credentials";
 
-async function started(entries: Record<string, string> = {}) {
-  const server = await secureServer({ "X509AuthenticationProvider.superUser": "CN=admin", ...entries });
+async function started(entries: Record<string, string> = {}, files: Record<string, string> = {}) {
+  const settings = { "X509AuthenticationProvider.superUser": "CN=admin", ...entries };
+  const server = await secureServer(settings, files);
   const variablesOf = (name: string) => ({
     MENAGERIE_SERVER: server.secure,
     MENAGERIE_CA: server.write("ca", testCa.pem),
@@ -20,7 +21,11 @@ async function started(entries: Record<string, string> = {}) {
   return { ...server, variablesOf };
 }
 
-async function proxyWith(flags: ConnectionFlags, variables: Record<string, string>, signal?: AbortSignal) {
+async function proxyWith(
+  flags: ConnectionFlags & { saslMovesOnly?: boolean },
+  variables: Record<string, string>,
+  signal?: AbortSignal,
+) {
   const all = { ...PROXY_DEFAULTS, listen: "127.0.0.1:0", logFormat: "text", ...flags } as const;
   const running = await startProxy(all, variables, SILENT_LOG, signal);
   onTestFinished(() => running.stop());
@@ -64,6 +69,27 @@ test("a login with all permissions on / is an administrator too", async () => {
   expect(await identitiesAt(await proxyWith({ server }, { MENAGERIE_AUTH: "app:pw" }))).toContain(
     "digest:app",
   );
+});
+
+test("a server that requires SASL does not let a superuser's certificate pass unchecked", async () => {
+  const module = "org.apache.zookeeper.server.auth.DigestLoginModule required";
+  const { variablesOf, write } = await started(
+    {
+      "authProvider.1": "org.apache.zookeeper.server.auth.SASLAuthenticationProvider",
+      sessionRequireClientSASLAuth: "true",
+    },
+    { "java.security.auth.login.config": `Server { ${module} user_ann="pw"; };` },
+  );
+  const login = (password: string) => {
+    const jaas = write(`${password}-jaas`, `Client { ${module} username="ann" password="${password}"; };`);
+    return { clientConfiguration: write(password, `java.security.auth.login.config=${jaas}`) };
+  };
+  const [admin, unchecked] = [variablesOf("admin"), /does not tell .*pass them with --cert/];
+  await expect(proxyWith({}, admin)).rejects.toThrow(unchecked);
+  await expect(proxyWith(login("wrong"), admin)).rejects.toThrow(unchecked);
+  const movesOnly = { ...login("pw"), saslMovesOnly: true };
+  await expect(proxyWith(movesOnly, admin)).rejects.toThrow(REFUSED);
+  expect((await proxyWith(movesOnly, variablesOf("billing"))).address).toMatch(/^127.0.0.1:/);
 });
 
 test("a proxy does not listen until a server has judged the credentials, and can be stopped meanwhile", async () => {
