@@ -62,9 +62,17 @@ export async function proxy({ flags, variables, output }: Invocation<ProxyFlags>
   });
   const stopping = new AbortController();
   void signalled.then(() => stopping.abort());
+  let running: RunningProxy | undefined;
+  let notifier: SystemdNotifier | undefined;
+  // The units that start after the proxy must not wait for an ensemble that is down.
+  const reportStart = (): void => {
+    if (notifier !== undefined) return;
+    notifier = new SystemdNotifier(variables, log, () => running?.proxy.status().isReady === true);
+    notifier.start();
+  };
   try {
-    const running = await startProxy(flags, variables, log, stopping.signal);
-    new SystemdNotifier(variables, log, () => running.proxy.status().isReady).start();
+    running = await startProxy(flags, variables, log, stopping.signal, reportStart);
+    reportStart();
     log.info({ signal: await signalled }, "the proxy is shutting down");
     await running.stop();
     return CliExit.ok;
@@ -90,6 +98,7 @@ function memoryLimitsOf(
 
 /**
  * @param signal ends the wait for a server, which credentials from variables need
+ * @param onWaiting is called if no server answers soon
  * @throws CliError if a flag is invalid, or a file or a port cannot be used
  */
 export async function startProxy(
@@ -97,6 +106,7 @@ export async function startProxy(
   variables: Variables,
   log: Log,
   signal?: AbortSignal,
+  onWaiting?: () => void,
 ): Promise<RunningProxy> {
   const servers = serversOf(serverOf(flags, variables), "--server");
   const preferred = flags.prefer === undefined ? [] : serversOf(flags.prefer, "--prefer", servers);
@@ -140,7 +150,10 @@ export async function startProxy(
       ownSasl: flags.saslMovesOnly === true ? credentials.sasl : undefined,
       advice:
         "Give the proxy its application's login, such as a certificate from `menagerie certs client NAME`",
-      warn: (text) => log.warn({}, text),
+      warn(text) {
+        log.warn({}, text);
+        onWaiting?.();
+      },
       signal,
     });
     await proxy.start().catch((error) => portFailure(listen, "--listen", error));

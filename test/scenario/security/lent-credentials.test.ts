@@ -1,12 +1,16 @@
 // `menagerie proxy` and `menagerie dashboard` act with their credentials for everybody who reaches them.
+import { chmodSync, existsSync } from "node:fs";
+import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { startProxy } from "../../../src/cli/commands/proxy.ts";
 import type { ConnectionFlags } from "../../../src/cli/frame/flags.ts";
 import { PROXY_DEFAULTS } from "../../../src/cli/frame/proxy-flags.ts";
 import { AbortedError, connect, digestAcl, READ_ACL } from "../../../src/client/index.ts";
 import { SILENT_LOG } from "../../../src/server/start-server.ts";
+import { directoryWith } from "../../support/cli/directories.ts";
 import { runMenagerie } from "../../support/cli/run-menagerie.ts";
 import { firstFailure, secureServer, testCa, tlsAs } from "../../support/security/secure-server.ts";
+import { until } from "../../support/until.ts";
 
 const REFUSED = "has an administrator's credentials";
 
@@ -101,6 +105,19 @@ test("a proxy does not listen until a server has judged the credentials, and can
   await expectLine(/expired/);
   stopping.abort();
   expect(await starting).toBeInstanceOf(AbortedError);
+});
+
+test("a proxy that waits for a server does not hold up the units that systemd starts after it", async () => {
+  const { variablesOf, write } = await started();
+  const script = '#!/bin/sh\necho systemd 255\nif [ "$1" = --ready ]; then : > "$NOTIFY_SOCKET"; fi\n';
+  const PATH = directoryWith({ "systemd-notify": script });
+  chmodSync(join(PATH, "systemd-notify"), 0o755);
+  const variables = { ...variablesOf("admin"), PATH, NOTIFY_SOCKET: join(PATH, "ready") };
+  write("admin", testCa.issue("admin", { validFromMs: 0, validToMs: 1000 }));
+  const ended = runMenagerie(["proxy", "--listen", "127.0.0.1:0"], { variables });
+  await until("the report of readiness", () => existsSync(variables.NOTIFY_SOCKET), 20_000);
+  write("admin", testCa.issue("admin"));
+  expect(await ended).toMatchObject({ code: 2, err: expect.stringContaining(REFUSED) });
 });
 
 test.each(["0", "1"])(
