@@ -15,12 +15,22 @@ const PROTECTIONS = [
   /^(audit\.enable|backup\.passwordFile)$/,
 ];
 
+/** The protections that `false` turns on. It turns every other one off. */
+const PROTECTS_IF_FALSE = /^(admin\.(dashboard|httpApi|(snapshot|restore)\.enabled)|DigestAuth.*)$/;
+
 /** Such a class replaces the stores, and with them the decision who is trusted. */
 const TLS_SUPPLIERS = ["ssl.context.supplier.class", "ssl.quorum.context.supplier.class"];
 
 /** Whether a server could be more open than intended if this option were lost. */
-export function isProtection({ key, effect }: Option<unknown>): boolean {
+function isProtection({ key, effect }: Option<unknown>): boolean {
   return effect.kind === "now" && PROTECTIONS.some((pattern) => pattern.test(key));
+}
+
+/** Whether a server could be more open than intended without this value of a system property. */
+export function asksForProtection(property: string, value: string): boolean {
+  const option = allOptions().find(({ properties }) => properties.includes(property));
+  if (option === undefined || !isProtection(option)) return false;
+  return !/^false$/i.test(value) || PROTECTS_IF_FALSE.test(option.key);
 }
 
 /** Reports each protection that the settings ask for, and that would not apply. Call it after all options are read. */

@@ -1,9 +1,10 @@
 import { dirname, join } from "node:path";
+import type { Config } from "../config.ts";
 import { ConfigError } from "../config-error.ts";
 import { JVM_TLS_PROPERTIES } from "../jvm-tls.ts";
 import { isFamilyKey } from "../known-keys.ts";
 import { loadSettings } from "../load.ts";
-import { isProtection } from "../protections.ts";
+import { asksForProtection } from "../protections.ts";
 import { allOptions } from "../schema.ts";
 import { parseJvmFlags } from "../settings.ts";
 import { applyAssignments, UNKNOWN, type Variables } from "./assignments.ts";
@@ -16,7 +17,8 @@ const FOREIGN_VARIABLE =
 
 const MOVE_ADVICE = "Move the flags to SERVER_JVMFLAGS in the java.env of the configuration directory";
 
-/** Kafka's brokers name the stores of their ZooKeeper client in the same variables. No TLS port opens without stores. */
+/** Kafka's brokers set these for their ZooKeeper client in the same variables. No TLS port opens without stores. */
+const CLIENT_TLS_PROPERTY = /^zookeeper\.ssl\.(?!quorum\.)/;
 const STORE_PROPERTY = /^zookeeper\.ssl\.(key|trust)Store\./;
 
 /** A variable with flags that this server does not apply. */
@@ -25,6 +27,8 @@ interface IgnoredVariable {
   readonly place: string;
   /** Such as `-Dzookeeper.snapCount`. */
   readonly lost: readonly string[];
+  /** All its properties, with their values. */
+  readonly properties: ReadonlyMap<string, string>;
 }
 
 /**
@@ -52,16 +56,17 @@ export function ignoredSettings(
 
 /** @throws ConfigError if one of the {@link ignoredSettings} asks for a protection */
 export function rejectIgnoredProtections(
-  configFile: string | null,
+  { files, tls }: Config,
   variables: Variables,
   flags: readonly string[],
 ): void {
-  const protections = allOptions()
-    .filter(isProtection)
-    .flatMap(({ properties }) => properties.filter((name) => !STORE_PROPERTY.test(name)))
-    .map((name) => `-D${name}`);
-  for (const { place, lost } of ignoredVariables(configFile, variables, flags, () => {})) {
-    const names = lost.filter((flag) => protections.includes(flag)).join(" ");
+  const harmless = tls.client.keyStoreLocation === null ? CLIENT_TLS_PROPERTY : STORE_PROPERTY;
+  for (const { place, lost, properties } of ignoredVariables(files.configFile, variables, flags, () => {})) {
+    const names = [...properties]
+      .filter(([name, value]) => !harmless.test(name) && asksForProtection(name, value))
+      .map(([name]) => `-D${name}`)
+      .filter((flag) => lost.includes(flag))
+      .join(" ");
     const reason = `${place} is not applied, so the server would lack the protection of ${names}`;
     if (names !== "") throw new ConfigError([{ reason, advice: MOVE_ADVICE }]);
   }
@@ -77,7 +82,9 @@ function* ignoredVariables(
     Object.entries(source).flatMap(([name, text]) => {
       if (FLAG_VARIABLES.includes(name) ? file === undefined : !FOREIGN_VARIABLE.test(name)) return [];
       const lost = lostFlags(splitQuoted(text), flags, configFile);
-      return lost.length === 0 ? [] : { place: file === undefined ? name : `${name} in ${file}`, lost };
+      if (lost.length === 0) return [];
+      const { properties } = parseJvmFlags(splitQuoted(text));
+      return { place: file === undefined ? name : `${name} in ${file}`, lost, properties };
     });
   yield* among(variables);
   for (const directory of new Set([configFile && dirname(configFile), variables.ZOOCFGDIR])) {

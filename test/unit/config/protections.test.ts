@@ -62,10 +62,23 @@ test("slips that open nothing are accepted", () => {
 test.each([
   ["-Dzookeeper.sessionRequireClientSASLAuth=true", 2],
   ["-Dzookeeper.snapCount=7 -Dzookeeper.ssl.trustStore.location=/kafka.jks", 0],
+  ["-Dzookeeper.ssl.protocol=TLSv1.2 -Dzookeeper.ssl.hostnameVerification=false", 0],
+  ["-Dzookeeper.sessionRequireClientSASLAuth=false -Dzookeeper.audit.enable=false", 0],
+  ["-Dzookeeper.admin.snapshot.enabled=false", 2],
 ])("with KAFKA_OPTS=%s, `check` exits with %i", async (KAFKA_OPTS, code) => {
   expect(await runMenagerie(["check", fileWith()], { variables: { KAFKA_OPTS } })).toMatchObject({
     code,
     err: expect.stringContaining("Move the flags to SERVER_JVMFLAGS"),
+  });
+});
+
+test("a TLS setting in KAFKA_OPTS stops a server that has TLS for clients", async () => {
+  const store = join(directoryWith({ store: new TestCa().issue("server") }), "store");
+  const file = fileWith("secureClientPort=2", "ssl.clientAuth=none", `ssl.keyStore.location=${store}`);
+  const variables = { KAFKA_OPTS: "-Dzookeeper.ssl.enabledProtocols=TLSv1.3" };
+  expect(await runMenagerie(["check", file], { variables })).toMatchObject({
+    code: 2,
+    err: expect.stringContaining("the protection of -Dzookeeper.ssl.enabledProtocols"),
   });
 });
 

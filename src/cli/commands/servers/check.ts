@@ -71,7 +71,7 @@ export async function check(call: CheckCall, variables: Variables, output: Outpu
     if (environment.fatal !== undefined)
       throw new ServerFailure(ExitCode.invalidInvocation, environment.fatal);
     const config = loadConfig(configFile, jvmFlagsOf(known));
-    rejectIgnoredProtections(configFile, known, jvmFlagsOf(known));
+    rejectIgnoredProtections(config, known, jvmFlagsOf(known));
     for (const notice of config.notices) output.out(`${levelOf(notice)}: ${notice.message}\n`);
     const fault = config.notices.find((notice) => levelOf(notice) === "error");
     if (call.strict && fault !== undefined)

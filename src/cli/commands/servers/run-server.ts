@@ -56,7 +56,7 @@ export async function runServer(
   try {
     const allFlags = jvmFlagsOf(process.env, flags);
     config = readConfig(allFlags, args);
-    rejectIgnoredProtections(config.files.configFile, process.env, allFlags);
+    rejectIgnoredProtections(config, process.env, allFlags);
     ignored = ignoredSettings(config.files.configFile, process.env, allFlags);
     if (!allFlags.includes("-XX:-UsePerfData")) listInJps([SERVER_MAIN, ...args].join(" "));
   } catch (error) {
