@@ -18,6 +18,9 @@ const PROTECTIONS = [
 /** The protections that `false` turns on. It turns every other one off. */
 const PROTECTS_IF_FALSE = /^(admin\.(dashboard|httpApi|(snapshot|restore)\.enabled)|DigestAuth.*)$/;
 
+/** A subject as the server writes it, and so compares it: without a space after a comma, and with `#` escaped. */
+const SUBJECT = /^(?!.*\s#)[\w.]+=(?:\\.|[^\\,])+(?:,[\w.]+=(?:\\.|[^\\,])+)*$/;
+
 /** Such a class replaces the stores, and with them the decision who is trusted. */
 const TLS_SUPPLIERS = ["ssl.context.supplier.class", "ssl.quorum.context.supplier.class"];
 
@@ -64,7 +67,12 @@ export function rejectLostProtections(
 
 function rejectMalformed(option: Option<unknown>, reader: OptionReader): void {
   const setting = reader.find(option);
-  if (setting === undefined || option.type.name !== "bool" || reader.hasRejected(setting.key)) return;
+  if (setting === undefined || reader.hasRejected(setting.key)) return;
+  if (option.key === "ssl.metricsOnlySubject" && setting.value !== "" && !SUBJECT.test(setting.value))
+    reader.reject(setting, "no certificate can have this subject", {
+      advice: "Write it like CN=prometheus,O=Acme, without spaces after the commas",
+    });
+  if (option.type.name !== "bool") return;
   // Templates write `key=` for an unset variable, which means false.
   if (/^(true|false)$/i.test(setting.value) || (setting.value === "" && option.default === false)) return;
   reader.reject(setting, "a security setting must be true or false");

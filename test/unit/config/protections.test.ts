@@ -20,6 +20,9 @@ test.each([
   ["sslQuorum\\u200b=true", "Write sslQuorum,"],
   ["ssl.crl.locaton=/crl.pem", "Write ssl.crl.location,"],
   ["clientPortAdress=127.0.0.1", "Write clientPortAddress,"],
+  ["ssl.metricsOnlySubject=prometheus", "Write it like CN=prometheus"],
+  ["ssl.metricsOnlySubject=CN=prometheus, O=Acme", "without spaces after the commas"],
+  ["ssl.metricsOnlySubject=CN=prometheus # for metrics", "write the comment on a line of its own"],
   ["ssl.context.supplier.class=com.example.Tls", "a Java class cannot run here"],
 ])("%j stops the start, and `check` names its line", async (line, advice) => {
   const file = fileWith(line);
@@ -50,6 +53,7 @@ test("slips that open nothing are accepted", () => {
     "zookeeper.superUser=admin",
     "snapcount=5",
     "ssl.crl=",
+    String.raw`ssl.metricsOnlySubject=CN=prometheus,O=Acme\\, Inc.`,
     "ssl.context.supplier.class=",
     "audit.enable=TRUE",
     "zookeeper.audit.enable=true",
