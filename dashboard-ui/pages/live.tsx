@@ -31,17 +31,25 @@ interface Feed {
   readonly total: number;
   readonly cursor?: number;
   readonly gapTime?: number | undefined;
+  readonly hidesOlder?: true | undefined;
 }
 
 /**
  * Adds new changes to a feed. Entries that match the filter are kept longer, so that a busy tree does not push them out.
  */
 async function extended(feed: Feed, matches: (change: ZnodeChange) => boolean): Promise<Feed> {
-  const { changes, cursor, hasGap } = await call("changes", { after: feed.cursor, values: "include" });
+  const page = await call("changes", { after: feed.cursor, values: "include" });
+  const { changes, cursor, hasGap, hidesOlder = feed.hidesOlder } = page;
   const news = changes.map((change, index) => ({ ...change, number: feed.total + index })).reverse();
   const entries = [...news, ...feed.entries].filter((entry, index) => index < KEPT_MAX / 2 || matches(entry));
   const gapTime = hasGap && feed.cursor !== undefined ? Date.now() : feed.gapTime;
-  return { entries: entries.slice(0, KEPT_MAX), total: feed.total + news.length, cursor, gapTime };
+  return {
+    entries: entries.slice(0, KEPT_MAX),
+    total: feed.total + news.length,
+    cursor,
+    gapTime,
+    hidesOlder,
+  };
 }
 
 /** Changes as they commit. */
@@ -105,8 +113,14 @@ export function LivePage() {
         </section>
       )}
       <Loaded polled={polled}>
-        {({ total, gapTime }) => (
+        {({ total, gapTime, hidesOlder }) => (
           <>
+            {hidesOlder && (
+              <p class="hint">
+                Older changes are not shown. To see them, sign in as an administrator, or set
+                history.admitAllClients=true on the servers.
+              </p>
+            )}
             {gapTime && (
               <Notice tone="warn">{`Changes before ${timeOfDay(gapTime)} may be missing: they arrived too fast, or the page was hidden.`}</Notice>
             )}

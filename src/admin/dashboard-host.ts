@@ -45,6 +45,8 @@ export interface ChangePage {
   readonly cursor: number;
   /** True if changes since `after` may be missing, because there were too many or recording was interrupted. */
   readonly hasGap: boolean;
+  /** True if earlier changes were left out, because only an administrator may see them. */
+  readonly hidesOlder?: true | undefined;
 }
 
 /** Access to this server's data for the callers of its AdminServer. */

@@ -118,12 +118,14 @@ export const CALLS: { readonly [Name in keyof Responses]: (call: PageCall) => Pr
   repair: repairDeadLetters,
   async changes({ site, validate, client }) {
     const { after, path, values } = validate(ARGUMENTS.changes);
-    const { changes, cursor, hasGap } = await site.changes(await client(), after, values === "include");
+    const page = await site.changes(await client(), after, values === "include");
+    const { changes, cursor, hasGap, hidesOlder } = page;
     const wanted = path === undefined ? changes : changes.filter((change) => change.path === path);
     return {
       changes: wanted.slice(-LIMITS.changesMax),
       cursor,
       hasGap: hasGap || wanted.length > LIMITS.changesMax,
+      hidesOlder,
     };
   },
 

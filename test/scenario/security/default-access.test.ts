@@ -115,6 +115,8 @@ describe("earlier values", () => {
     expect(await firstEvent(stranger, "/db")).toMatchObject(isOpen ? { kind: "created" } : reset);
     expect(await firstEvent(root, "/db")).toMatchObject({ kind: "created" });
     expect([await live(visitor), await live(operator)]).toEqual([isOpen, true]);
+    const isTold = async (caller: DashboardCaller) => (await caller.call("changes", {})).hidesOlder === true;
+    expect([await isTold(visitor), await isTold(operator)]).toEqual([!isOpen, false]);
   });
 
   test("a reader that has missed nothing resumes from an old position without a reset", async () => {
