@@ -1,6 +1,6 @@
 import type { Browser } from "playwright-core";
 import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
-import { type Client, formatAcl, op, parseAcl } from "../../../src/client/index.ts";
+import { type Client, digestAcl, formatAcl, op, parseAcl } from "../../../src/client/index.ts";
 import { launchChromium, Tab } from "../../support/dashboard/browser.ts";
 import { DashboardFixture } from "../../support/dashboard/dashboard-fixture.ts";
 import { HTML } from "../../support/dashboard/sample-tree.ts";
@@ -245,4 +245,17 @@ test("a visitor picks among the deletions that a restore may mean", async () => 
   await closed();
   await zk.sync("/");
   expect((await zk.children("/shop")).children.toSorted()).toEqual(["db", "flags"]);
+});
+
+test("an export with hidden password hashes is refused, and saves no file", async () => {
+  await zk.create("/masked", { acl: [...digestAcl("ann", "pw"), ...parseAcl("world:anyone:r")] });
+  const downloads: unknown[] = [];
+  tab.page.on("download", (download) => downloads.push(download));
+  await tab.go("tree/masked");
+  await tab.press("Export");
+  await tab.answer("Export");
+  await tab.see(/Nothing was exported.*admin permission/);
+  await keys("Escape");
+  await closed();
+  expect(downloads).toEqual([]);
 });
