@@ -18,7 +18,7 @@ groups:
         annotations:
           condition: ensemble-waits
           summary: "{{ $labels.instance }} waits for server {{ $labels.server }} to protect data"
-          description: The absent voter may have the only copy of acknowledged writes, so no member serves. Delete no files. Start the absent server with its data, or with an empty directory if that data is lost for good. If it cannot run at all, use menagerie recover with --keep and --without. See docs/guides/recovery.md.
+          description: The absent voter may have the only copy of acknowledged writes, so no member serves. Delete no files. Start the absent server with its data, or with an empty directory if that data is lost for good. If it runs already, follow the advice in its log. If it cannot run at all, use menagerie recover with --keep and --without. See docs/guides/recovery.md.
       - alert: MenagerieServerStaysOut
         expr: menagerie_safety_state{state="staying-out"} == 1
         labels:

@@ -70,7 +70,7 @@ class Site {
   swapLogs(sid: number, logs: Files = []): Files {
     const member = this.member(sid);
     const files: Files = member.disk.paths().map((path) => [path, member.disk.get(path)!]);
-    const isLog = ([path]: Files[number]): boolean => path.startsWith(`${DATA_DIRECTORY}log.`);
+    const isLog = ([path]: Files[number]): boolean => path.includes("/version-2/log.");
     member.emptyDisk();
     for (const [path, bytes] of [...files.filter((file) => !isLog(file)), ...logs])
       member.disk.put(path, bytes);
@@ -504,6 +504,23 @@ describe("with a missing log volume", () => {
       site.swapLogs(2, logs);
       site.start(2);
       expect(await site.outcome(ALL, "/late")).toBe("serves");
+    }));
+
+  it("a member that has repaired itself does not count with the old log that a later mount brings back", () =>
+    Site.run({ settings: ["dataLogDir=/logs"] }, async (site) => {
+      await site.loseDisks([], [], RECORDED_MS);
+      const oldLogs = site.swapLogs(2);
+      site.start(...ALL);
+      expect(await site.serve(ALL)).toBe(true);
+      site.kill(1);
+      await site.write([2], "/last");
+      await site.advance(RECORDED_MS);
+      site.kill(2, 3);
+      site.swapLogs(2, oldLogs);
+      site.start(1, 2);
+      expect(await site.outcome([1, 2], "/last")).toBe("stalls");
+      site.start(3);
+      expect(await site.outcome(ALL, "/last")).toBe("serves");
     }));
 });
 
