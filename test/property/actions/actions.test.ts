@@ -117,7 +117,7 @@ async function expectRevertible(run: ActionRun, result: unknown, mayAddChild = t
     advice = `undo ${JSON.parse(own).zxid} ${result.undo.path}`;
   }
   const before = await run.read();
-  const { code, out, err } = await menagerie(`${advice} --yes --partial`);
+  const { code, out, err } = await menagerie(`${advice} --yes --partial --widen-acls`);
   await admin.delete(later, { version: 0 });
   // Writes in the action's own session are part of its operation.
   if (run.scenario.writes.some(({ isSameSession }) => isSameSession)) return;
@@ -174,7 +174,8 @@ const PROPERTIES: Record<string, (run: ActionRun) => Promise<void>> = {
     const moved = await run.read(`${run.top}-new`);
     for (const [path, { data }] of run.model)
       expect((left.get(path) ?? moved.get(path))?.data, path).toBe(data);
-    if (rule?.effect.startsWith("read=")) return expect([result, moved.size]).toEqual([expect.any(Error), 0]);
+    if (/^(read|write)=/.test(rule?.effect ?? ""))
+      return expect([result, moved.size]).toEqual([expect.any(Error), 0]);
     if (result instanceof Error) {
       const isDeleting = result instanceof IncompleteError && result.path === run.root;
       expectExact(
@@ -275,7 +276,7 @@ const PROPERTIES: Record<string, (run: ActionRun) => Promise<void>> = {
       );
     };
     await expectNoTxn(() => undo(run.client(false), { dryRun: true }));
-    const result = await settled(undo(run.client(), { yes: true }, run.controller.signal));
+    const result = await settled(undo(run.client(), { yes: true, widenAcls: true }, run.controller.signal));
     // If another session has made a first attempt, the undo refuses, and its last command reverts both attempts.
     const isUnclear = String(result).includes("unclear which deletion");
     if (result instanceof Error) {
@@ -284,7 +285,7 @@ const PROPERTIES: Record<string, (run: ActionRun) => Promise<void>> = {
       else expectExact(run, result, restored, run.touched.size + Number(run.scenario.variant));
       if (run.scenario.rule?.effect === "write=nobody") return expect(restored).toBe(0);
       const [, from, to] = /.*--from (\w+) --to (\w+)/s.exec(result.message) ?? [];
-      await undo(run.client(false), { yes: true, partial: true, from, to }).catch((error) =>
+      await undo(run.client(false), { yes: true, widenAcls: true, partial: true, from, to }).catch((error) =>
         expect([error.code, run.touched.size > 0]).toEqual(["CONFLICT", true]),
       );
     }

@@ -78,7 +78,7 @@ async function undoStepwise(args: string, afterWrite: (count: number) => unknown
       };
     },
   }) as Client;
-  await runHistorical("undo", parseHistoricalArgs("undo", [...args.split(" "), "--yes"]), {
+  await runHistorical("undo", parseHistoricalArgs("undo", [...args.split(" "), "--yes", "--widen-acls"]), {
     sendQuery: (query) => sendHistoryQuery(zk, query),
     client,
     prompt: undefined,
@@ -187,7 +187,7 @@ describe("ACLs", () => {
     }
     expect(await visibleTo(readers.anyone, path)).not.toContain("OLD");
     await zk.setAcl(path, acls.ann);
-    expect((await undo(`${zxid} --yes`)).out).toContain("Undone with 2 changes");
+    expect((await undo(`${zxid} --yes --widen-acls`)).out).toContain("Undone with 2 changes");
   });
 
   test.each([
@@ -199,7 +199,9 @@ describe("ACLs", () => {
     await zk.setAcl(path, acls.ann);
     const zxid = zk.lastZxid;
     const writeDuringPrompt = () => write(path).then(() => "y");
-    expect((await undo(`${zxid}`, writeDuringPrompt)).err).toContain(`another client has changed ${path}`);
+    expect((await undo(`${zxid} --widen-acls`, writeDuringPrompt)).err).toContain(
+      `another client has changed ${path}`,
+    );
     for (const args of [`${zxid}`, `--from ${zxid - 1} --to ${zxid} ${path}`])
       expect(await undo(`${args} --yes --partial`)).toMatchObject({
         code: 1,
