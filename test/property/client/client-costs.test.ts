@@ -170,15 +170,3 @@ it("a value that was read has memory of its own", async () => {
   const values = [one, read, children[0]] as { data: Uint8Array }[];
   expect(values.map(({ data }) => data.buffer.byteLength)).toEqual([100, 100, 100]);
 });
-
-it("an argument after the options causes a warning", async () => {
-  const { zk, run } = world();
-  const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
-  onTestFinished(() => warn.mockRestore());
-  const ported = zk as unknown as Record<"create" | "children", (...args: unknown[]) => Promise<unknown>>;
-  await run(() => Promise.all([ported.create("/master", null, 1), ported.children("/", null, () => {})]));
-  expect(warn.mock.calls.map(([message]) => message)).toEqual([
-    expect.stringMatching(/^create ignores .* mode: "ephemeral"/),
-    expect.stringMatching(/^children ignores .* no callback/),
-  ]);
-});

@@ -107,10 +107,12 @@ describe("a list that changes", () => {
     expect(servers.next()).toEqual(a);
   });
 
-  it("adds the preferred servers only after the first lookup", () => {
+  it("uses a preferred server only once a lookup has listed it", () => {
     const servers = new ServerList([], createPrng(1), false, [b]);
     expect(servers.size).toBe(0);
     servers.update([a], undefined);
+    expect(servers.targets()).toEqual([a]);
+    servers.update([a, b], undefined);
     expect(servers.targets()).toEqual([b, a]);
   });
 });

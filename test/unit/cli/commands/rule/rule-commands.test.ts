@@ -1,6 +1,7 @@
 import { beforeEach, expect, test } from "vitest";
 import { Client } from "../../../../../src/client/client.ts";
 import { EnsembleMembers } from "../../../../../src/monitor/ensemble-members.ts";
+import { ruleAuthoritiesOf } from "../../../../../src/protocol/rule-authorities.ts";
 import { RULES_REPORT_PATH, WRITERS_REPORT_PATH } from "../../../../../src/protocol/rules.ts";
 import { runMenagerie } from "../../../../support/cli/run-menagerie.ts";
 import { actionWorld } from "../../../../support/clients/action-world.ts";
@@ -23,6 +24,7 @@ function reporting(reportPath: string, report: () => unknown): void {
 const reportOf = (...rules: object[]) => ({
   serverId: 0,
   expired: [],
+  authorities: ruleAuthoritiesOf([]),
   warnings: [],
   rules: rules.map((fields, at) => ({
     id: `${at}`,
@@ -85,6 +87,7 @@ test("list shows each kind of rule", async () => {
     "3 enforced 0 clientLimits of server 0 - never session 0x4 block",
     "Rule 0: why",
     "Rule 2 has no effect, because it is cut. Remove it.",
+    "Exempt from all rules: super users. Can change the rules: super users.",
   ]);
 });
 

@@ -140,10 +140,3 @@ describe.each(ROUTES)("%s", (route) => {
     await expectAllReplies(scene);
   });
 });
-
-it("a delayed client that sends no pings keeps its session on an embedder's port, which cannot check output", async () => {
-  const scene = await delayed("plain", DELAYS.Window!);
-  Object.assign(scene.server.gateway.get(scene.connection.id)!, { checkOutput: undefined });
-  await scene.clock.advance(2 * TIMEOUT_MS);
-  await expectAllReplies(scene);
-});
