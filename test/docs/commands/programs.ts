@@ -66,7 +66,7 @@ case "$*" in
   "server --quickstart") ${run("menagerie")} "$@" --port ${client} --admin-port ${ports.get("8080")} ;;
   certs*"--dir ensemble") ${run("menagerie")} "$@" ;;
   certs*) (${run("menagerie")} "$@") | sed "s/2281/${ports.get("2281")}/" ;;
-  ensemble*--dir*) ${run("menagerie")} "$@" ;;
+  ensemble*--data-dir*) ${run("menagerie")} "$@" ;;
   ensemble*) ${run("menagerie")} "$@" --base-port ${client} ;;
   *) ${run("menagerie")} "$@" ;;
 esac

@@ -6,6 +6,7 @@ import { SILENT_LOG, startServer } from "../../../src/server/start-server.ts";
 import { directoryWith } from "../../support/cli/directories.ts";
 import { runMenagerie } from "../../support/cli/run-menagerie.ts";
 import { ProductionSetup } from "../../support/ensemble/production-setup.ts";
+import { until } from "../../support/until.ts";
 
 test("after init, the certificate for Prometheus opens only the metrics port", async () => {
   const directory = directoryWith();
@@ -13,6 +14,7 @@ test("after init, the certificate for Prometheus opens only the metrics port", a
   const server = await startServer(loadConfig(join(directory, "127.0.0.1/zoo.cfg")), { log: SILENT_LOG });
   onTestFinished(() => server.close());
   await server.ready();
+  await until("the server serves", () => server.view.isServing(), 60_000);
   const accessOf = async (name: string): Promise<unknown[]> => {
     await runMenagerie(["certs", "client", name, "--dir", directory]);
     const statusOf = (url: string) =>

@@ -108,8 +108,8 @@ describe("menagerie ensemble", () => {
   test.each([
     [["0"], 'the number of servers is "0": it must be 1 to 9'],
     [["three"], 'the number of servers is "three": it must be 1 to 9'],
-    [["3", "--dir", ""], "--data-dir is empty: name a directory"],
-    [["3", "--dir", "bin/zkServer.sh"], "the ensemble cannot be kept in bin/zkServer.sh: ENOTDIR"],
+    [["3", "--data-dir", ""], "--data-dir is empty: name a directory"],
+    [["3", "--data-dir", "bin/zkServer.sh"], "the ensemble cannot be kept in bin/zkServer.sh: ENOTDIR"],
     [["3", "--base-port", "70000"], '--base-port is "70000": it must be 1 to'],
   ])("refuses %j", async (args, reported) => {
     const ensemble = new Ensemble(...args);
@@ -131,12 +131,12 @@ describe("menagerie ensemble", () => {
       new RegExp(`^port ${port} of 127.0.0.1 is in use: the ensemble in .*data-ensemble runs already`),
     );
     expect(readFileSync(checkout.path("data-ensemble/1/server.log"), "utf8")).not.toContain("FATAL");
-    const busy = new Ensemble("3", "--dir", "elsewhere", "--base-port", port);
+    const busy = new Ensemble("3", "--data-dir", "elsewhere", "--base-port", port);
     expect(await busy.exited).toBe(2);
     expect(busy.output).toContain(`port ${port} of 127.0.0.1 is in use`);
     // Its quorum port is the client port that is in use.
     const base = Number(port) - 707;
-    const between = new Ensemble("2", "--dir", "elsewhere", "--base-port", String(base));
+    const between = new Ensemble("2", "--data-dir", "elsewhere", "--base-port", String(base));
     expect(await between.exited).toBe(2);
     expect(between.output).toContain(
       `port ${port} of 127.0.0.1 is in use. Ports ${base} to ${base + 1} would be for clients, ` +
