@@ -95,7 +95,7 @@ async function readLatest(
 
 /** A failure counts until a later run has ended, or a job that fails slowly would look healthy most of the time. */
 function problemsOf({ run, record }: Latest): Problem[] {
-  const [which, ended] = run.outcome === "running" ? ["previous", record.previous] : ["last", run];
+  const [which, ended] = run.outcome === "running" ? ["previous", previousOf(record)] : ["last", run];
   if (ended?.outcome === "lost")
     return [
       {
@@ -106,4 +106,9 @@ function problemsOf({ run, record }: Latest): Problem[] {
   if (ended?.outcome !== "failed") return [];
   const reason = typeof ended.error === "string" && ended.error !== "" ? `: ${ended.error}` : "";
   return [{ code: "failed-run", message: `The ${which} run failed${reason}` }];
+}
+
+/** Version 0.7.0 records only whether the previous run on the same machine has failed. */
+function previousOf({ previous, failing, machine }: JobRecord): JobRecord["previous"] {
+  return previous ?? (failing?.some((each) => each === machine) ? { outcome: "failed" } : undefined);
 }

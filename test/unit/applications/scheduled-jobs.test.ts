@@ -82,6 +82,17 @@ test("a lost run stays a problem during the next", async () => {
   });
 });
 
+test.each([
+  ["a", 1],
+  ["b", 0],
+])("a run of 0.7.0 on the machine a has problems if %s is failing: %i", async (failing, count) => {
+  const root = await store({
+    "last-run": { ...record("a", "running"), machine: "a", failing: [failing] },
+    running: "",
+  });
+  expect((await detail(root)).application.problems).toHaveLength(count);
+});
+
 test("only the run that has made a due time skip has a warning", async () => {
   const root = await store({});
   const warnings = async () => (await detail(root)).application.warnings;
