@@ -177,14 +177,14 @@ describe("types", () => {
   });
 
   test("document each option for editors", async () => {
-    const fields = ["options.sessionTimeoutMs", "options.afterExpiry", "clients.port", "auth.superDigest"];
+    const fields = ["options.sessionTimeoutMs", "options.afterExpiry", "server.clientPort", "config.notices"];
     const script = join(import.meta.dirname, "support/hover.cjs");
     const shown = (await inProject(script, tools, "fields.ts", ...fields)).trimEnd().split("\n");
     expect(shown).toEqual([
       expect.stringContaining("The requested session timeout"),
       expect.stringContaining("After a session expires"),
-      expect.stringContaining("The port for plain client connections"),
-      expect.stringContaining("the digest identity that bypasses all ACLs"),
+      expect.stringContaining("The bound client port"),
+      expect.stringContaining("Notices for the operator"),
     ]);
   });
 });

@@ -1,9 +1,9 @@
 import type { ConnectOptions } from "menagerie";
-import type { Config } from "menagerie/server";
+import type { Config, RunningServer } from "menagerie/server";
 
-export const fields = (options: ConnectOptions, config: Config): unknown[] => [
+export const fields = (options: ConnectOptions, server: RunningServer, config: Config): unknown[] => [
   options.sessionTimeoutMs,
   options.afterExpiry,
-  config.clients.port,
-  config.auth.superDigest,
+  server.clientPort,
+  config.notices,
 ];

@@ -15,7 +15,20 @@ export interface Break {
   readonly to: string;
 }
 
-export const BREAKS: readonly Break[] = [];
+export const BREAKS: readonly Break[] = [
+  {
+    announcement: "A caller counts as local only with `admin.trustLocalCallers=true`",
+    file: "docs/reference/http-api.md",
+    from: "admin.serverPort=8080\n",
+    to: "admin.serverPort=8080\nadmin.trustLocalCallers=true\n",
+  },
+  {
+    announcement: "History, `--at`, `diff` and `undo` need an administrator",
+    file: "docs/reference/http-api.md",
+    from: "admin.serverPort=8080\n",
+    to: "admin.serverPort=8080\nhistory.admitAllClients=true\n",
+  },
+];
 
 /** Writes the last release's manual into `directory`, as a reader would use it after the changelog's upgrade steps. */
 export function extractReleasedManual(directory: string): void {
