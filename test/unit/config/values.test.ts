@@ -35,7 +35,7 @@ function otherValue(option: Option<unknown>): string {
     case "long":
       return option === schema.clients.ioThreads ? "7" : "7777";
     default:
-      return "zzz";
+      return option.key === "ssl.metricsOnlySubject" ? "CN=zzz" : "zzz";
   }
 }
 
