@@ -194,7 +194,7 @@ test.each([
   ["text", Buffer.from("é\ttext\r\n"), "\n"],
   ["no bytes", Buffer.alloc(0), "\n"],
 ])("get passes %s to a pipe, and --raw is exact", async (_name, data, added) => {
-  await run("set --create /bytes/value --file -", data);
+  await run(`set --create /bytes/value ${data.length > 0 ? "--file -" : ""}`, data);
   expect(await piped("get /bytes/value")).toEqual(Buffer.concat([data, Buffer.from(added)]));
   expect(await piped("get /bytes/value --raw")).toEqual(data);
 });

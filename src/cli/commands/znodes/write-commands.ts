@@ -1,4 +1,4 @@
-import { readFile } from "node:fs/promises";
+import { readFile, stat } from "node:fs/promises";
 import { checkDeletable, deleteSubtree } from "../../../actions/delete.ts";
 import { createOrReplace } from "../../../actions/put.ts";
 import { checkedTypedAcl, planAclChange, writeAcls } from "../../../actions/set-acl.ts";
@@ -60,12 +60,14 @@ async function dataOf(
   if (file !== undefined && text !== undefined)
     throw new CliError("Give the data as an argument or with --file, not both.");
   if (text === "-")
-    warn(invocation, 'Warning: the data is the character "-". To read standard input, use --file -.');
+    throw new CliError('To read standard input, write --file -. To store "-" itself, pipe it into that.');
   if (file === undefined) return text;
   const data = await readFileOrInput(file, invocation);
   // A pipeline hides the failure of its first command.
-  if (file === "-" && data.length === 0)
-    warn(invocation, "Warning: standard input is empty, so the data is empty.");
+  if (data.length === 0 && (file === "-" || (await stat(file)).isFIFO()))
+    throw new CliError(
+      'Nothing was written, because the input is empty. To store no data, give "" as the argument.',
+    );
   return data;
 }
 
@@ -83,8 +85,8 @@ export async function set(invocation: Invocation<SetFlags>): Promise<number> {
     const path = checkPath(invocation.args[0]!);
     const { create, ifVersion: version } = invocation.flags;
     if (!create) return { path, stat: statJson(await client.set(path, data, { version })) };
-    const { stat, isCreated } = await createOrReplace(client, path, data, { parents: true });
-    return { path, stat: statJson(stat), created: isCreated };
+    const written = await createOrReplace(client, path, data, { parents: true });
+    return { path, stat: statJson(written.stat), created: written.isCreated };
   });
 }
 
