@@ -14,7 +14,8 @@ export function s3Failure(where: string, call: string, error: unknown): BackupRe
   const { name, message, code, $metadata } = error as S3Error;
   const status = $metadata?.httpStatusCode ?? 0;
   const detail = `${name}: ${message || code}`;
-  if (call === "getObject" && name === "NoSuchKey")
+  // Google's store also reports this for a deletion, for example if the request is repeated.
+  if ((call === "getObject" || call === "deleteObject") && name === "NoSuchKey")
     return damaged("missing", where, "another process or a lifecycle rule has removed it");
   if (call === "getObject" && name === "InvalidObjectState") {
     const advice = "To use it, restore it from its storage class first";

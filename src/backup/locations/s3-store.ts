@@ -1,5 +1,5 @@
 import { createHash, getFips } from "node:crypto";
-import { BackupRejectedError } from "../backup-rejected-error.ts";
+import { BackupRejectedError, isRejection } from "../backup-rejected-error.ts";
 import { ByteStream, type Chunks } from "../format/byte-stream.ts";
 import { isPartName } from "../format/part-name.ts";
 import { createS3Client, type S3Calls, type S3Client, type S3Responses } from "./s3-client.ts";
@@ -78,7 +78,10 @@ export class S3Store implements BackupStore {
   }
 
   async remove(names: readonly string[]): Promise<void> {
-    for (const name of names) await this.#call("deleteObject", { Key: this.#prefix + name });
+    for (const name of names)
+      await this.#call("deleteObject", { Key: this.#prefix + name }).catch((error: unknown) => {
+        if (!isRejection(error, "missing")) throw error;
+      });
   }
 
   close(): void {

@@ -61,6 +61,12 @@ test("only a refused deletion is a denial", () => {
   expect(["deleteObject", "getObject", "putObject"].map(denials)).toEqual([[400, 403, 405, 409], [], []]);
 });
 
+test("deleting an object that is gone succeeds, also where the store reports it", async () => {
+  const bucket = new Bucket();
+  vi.spyOn(bucket, "deleteObject").mockRejectedValue(s3Error("NoSuchKey", 404));
+  await expect(bucket.store.remove(["gone"])).resolves.toBeUndefined();
+});
+
 test("a connection error without a message is named by its code", () => {
   expect(
     s3Failure("x", "getObject", { name: "AggregateError", message: "", code: "ECONNREFUSED" }).message,
