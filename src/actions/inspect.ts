@@ -1,11 +1,11 @@
-import type { Client } from "../client/index.ts";
+import type { Client, GetResult } from "../client/index.ts";
 import { INSPECTIONS, type Inspections } from "../protocol/inspection.ts";
 import { childOf } from "../protocol/path.ts";
 import { absence } from "./walk/paced-walk.ts";
 
 /** Queries the server about a path. Undefined if the caller may not read it, or on an Apache server. */
 export async function inspect<Subject extends keyof Inspections>(
-  client: Client,
+  client: { get(path: string): Promise<GetResult> },
   subject: Subject,
   path: string,
 ): Promise<Inspections[Subject] | undefined> {

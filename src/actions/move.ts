@@ -1,4 +1,3 @@
-import { IN_FLIGHT_MAX, inParallel } from "../base/concurrency.ts";
 import type { Client } from "../client/index.ts";
 import { parentOf, pathAndAncestors } from "../protocol/path.ts";
 import { ActionError, listed } from "./action-error.ts";
@@ -8,8 +7,7 @@ import { absolutePath } from "./export/export-format.ts";
 import { clientTarget } from "./import/client-target.ts";
 import { type ImportPlan, planImport } from "./import/import-plan.ts";
 import { writeImport } from "./import/import-subtree.ts";
-import type { Lifetime } from "./import/import-target.ts";
-import { inspect, isWithin } from "./inspect.ts";
+import { isWithin } from "./inspect.ts";
 import { type Original, removeOriginal } from "./move-original.ts";
 import { lostPolicies, rejectExposure } from "./move-policies.ts";
 import { allEnded, asOneOperation, trackWrites } from "./operation.ts";
@@ -124,7 +122,7 @@ export async function moveSubtree(
     stat,
   }));
   const { plan, originals } =
-    dryRun || keepsSource ? { plan: imported, originals: [] } : await withLifetimes(client, imported, copies);
+    dryRun || keepsSource ? { plan: imported, originals: [] } : withLateCounters(imported, copies);
   if (!dryRun)
     await asOneOperation(client, destination, async () => {
       await writeImport(
@@ -149,31 +147,23 @@ export async function moveSubtree(
   return progress;
 }
 
-/** Adds what an export lacks to the plan: the modes of containers and TTL znodes. */
-async function withLifetimes(
-  client: Client,
+/** The server reaps an empty container once it has a counter, so that counter waits until the original is gone. */
+function withLateCounters(
   plan: ImportPlan,
   copies: readonly Omit<Original, "counter">[],
-): Promise<{ plan: ImportPlan; originals: Original[] }> {
-  const lifetimes = new Map<string, Lifetime>();
-  const emptyContainers = new Set<string>();
-  const originals = await inParallel(
-    copies,
-    async (original) => {
-      const { path, copy, znode, stat } = original;
-      const { mode, ttlMs } = (await inspect(client, "znode", path)) ?? {};
-      if (mode === "container") lifetimes.set(copy, { mode });
-      if (mode === "persistent-ttl") lifetimes.set(copy, { mode, ttlMs: ttlMs! });
-      // The server reaps an empty container once it has a counter, so that waits until the original is gone.
-      if (mode === "container" && stat.numChildren === 0) emptyContainers.add(copy);
-      return { ...original, counter: emptyContainers.has(copy) ? 0 : (znode.counter ?? 0) };
-    },
-    IN_FLIGHT_MAX,
+): { plan: ImportPlan; originals: Original[] } {
+  const emptyContainers = new Set(
+    copies.flatMap(({ copy, znode, stat }) =>
+      znode.mode === "container" && stat.numChildren === 0 ? copy : [],
+    ),
   );
-  const writes = plan.writes.map((write) => ({ ...write, lifetime: lifetimes.get(write.path) }));
+  const originals = copies.map((original) => ({
+    ...original,
+    counter: emptyContainers.has(original.copy) ? 0 : (original.znode.counter ?? 0),
+  }));
   const raises = plan.raises.filter(({ path }) => !emptyContainers.has(path));
   // The deletion of each original checks its copy.
-  return { plan: { ...plan, writes, raises, expected: [] }, originals };
+  return { plan: { ...plan, raises, expected: [] }, originals };
 }
 
 async function removeSource(

@@ -26,7 +26,11 @@ export function dataJson(data: Uint8Array | null): Pick<ExportedZnode, "data" | 
 }
 
 /** @throws {@link MisuseError} if the data cannot be decoded */
-export function dataOf({ path, data = null, dataBase64 }: ExportedZnode): Uint8Array | null {
+export function dataOf({
+  path,
+  data = null,
+  dataBase64,
+}: Pick<ExportedZnode, "path" | "data" | "dataBase64">): Uint8Array | null {
   const fault = dataIssue(data, dataBase64);
   if (fault !== undefined) throw new MisuseError(`${path}: ${fault}`);
   if (dataBase64 !== undefined) return Buffer.from(dataBase64, "base64");

@@ -150,6 +150,8 @@ export const ARGUMENTS = {
         acl,
         version: integer({ from: -INT_MAX - 1, to: INT_MAX }),
         counter: integer({ from: 0, to: INT_MAX }),
+        mode: oneOf("container", "ttl"),
+        ttlMs: integer({ from: 1 }),
       }),
       "znodes",
     ).required(),

@@ -9,8 +9,14 @@ import { convertForeignExport } from "./foreign-exports.ts";
 export const EXPORT_FORMAT = "menagerie-znodes/1";
 export const ACCEPTED_FORMATS: string = `The accepted formats are the JSON of menagerie export (the format "${EXPORT_FORMAT}", a root and a list of znodes), the exports of ZooNavigator and zk-shell, and for menagerie import a directory`;
 
+/** What makes the server delete a znode by itself. Any other znode has neither field. */
+export interface Lifetime {
+  readonly mode?: "container" | "ttl" | undefined;
+  readonly ttlMs?: number | undefined;
+}
+
 /** A znode of an export. Its data is in `data` if it is null or valid UTF-8, and otherwise in `dataBase64`. */
-export interface ExportedZnode {
+export interface ExportedZnode extends Lifetime {
   /** In a file the path is relative to the root, such as `/a/b`, or "" for the root itself. */
   readonly path: string;
   readonly data?: string | null | undefined;
@@ -89,7 +95,7 @@ export function parseExport(text: string, name: string): SubtreeExport {
 }
 
 function issueOf(
-  { path, data, dataBase64, acl, counter }: Record<string, unknown>,
+  { path, data, dataBase64, acl, counter, mode, ttlMs }: Record<string, unknown>,
   aclRule?: string,
 ): string | undefined {
   if (typeof path !== "string" || path === "/") return 'path must be "" for the root, or a path below it';
@@ -97,8 +103,18 @@ function issueOf(
     (path === "" ? undefined : validatePath(path)) ??
     dataIssue(data, dataBase64) ??
     aclIssue(acl, aclRule) ??
-    counterIssue(counter)
+    counterIssue(counter) ??
+    lifetimeIssue(mode, ttlMs)
   );
+}
+
+function lifetimeIssue(mode: unknown, ttlMs: unknown): string | undefined {
+  if (mode === "ttl")
+    return Number.isSafeInteger(ttlMs) && (ttlMs as number) > 0
+      ? undefined
+      : "ttlMs must be a whole number above 0";
+  if (mode !== undefined && mode !== "container") return 'mode must be "container" or "ttl", or be left out';
+  return ttlMs === undefined ? undefined : 'ttlMs needs the mode "ttl"';
 }
 
 function counterIssue(counter: unknown = 0): string | undefined {

@@ -5,12 +5,19 @@ import { ErrorCode } from "../../protocol/error-code.ts";
 import { isCode } from "../../protocol/is-code.ts";
 import { ZOOKEEPER_PATH } from "../../protocol/path.ts";
 import { ZXID_NONE } from "../../protocol/zxid.ts";
+import { inspect } from "../inspect.ts";
 import type { ChildLister } from "../walk/list-children.ts";
 import { absence, pacedWalk, type WidthLimit, withData } from "../walk/paced-walk.ts";
 import { walk } from "../walk/walk.ts";
 import type { WalkStep } from "../walk/walk-step.ts";
 import { exportedZnode } from "../znode-values.ts";
-import { type ExportedZnode, relativePath, type SubtreeExport, sortedByPath } from "./export-format.ts";
+import {
+  type ExportedZnode,
+  type Lifetime,
+  relativePath,
+  type SubtreeExport,
+  sortedByPath,
+} from "./export-format.ts";
 
 /** How often a znode is read while its ACL keeps changing. */
 const READS_MAX = 100;
@@ -19,6 +26,8 @@ const READS_MAX = 100;
 export interface ExportSource extends ChildLister {
   get(path: string): Promise<GetResult>;
   getAcl(path: string): Promise<AclResult>;
+  /** For a source that is no server, and so cannot be asked with an inspection. */
+  lifetimeOf?(path: string): Lifetime;
 }
 
 /** Whether the path is /zookeeper or lies below it. */
@@ -98,12 +107,22 @@ export async function* readInSteps(
       if (kept.get(path)!.stat.numChildren === 0) deniedLeaves++;
     };
     if (kept.size === 0) yield { ...step, found: [], denied: step.denied + deniedLeaves };
+    // These are read between the ACL and the data, so equal czxids show that all three are of one znode.
+    const lifetimes = new Map([...kept.keys()].map((path) => [path, lifetimeOf(client, path)]));
+    // If the connection breaks, the reads of the data report that.
+    void Promise.allSettled(lifetimes.values());
     for await (const batch of withData(client, [...kept.values()], countLeaf)) {
       const found: ReadZnode[] = [];
       for (const { path, data, stat } of batch) {
         const walked = kept.get(path)!;
         const read = hasSameAcl(stat, walked.stat)
-          ? { znode: exportedZnode(relativePath(root, path), data, walked.acl, counterOf(stat)), stat }
+          ? {
+              znode: {
+                ...exportedZnode(relativePath(root, path), data, walked.acl, counterOf(stat)),
+                ...(await lifetimes.get(path)),
+              },
+              stat,
+            }
           : await readZnode(client, root, path).catch(absence);
         if (read === "NOAUTH") deniedLeaves++;
         else if (typeof read === "object") found.push(read);
@@ -116,10 +135,20 @@ export async function* readInSteps(
 async function readZnode(client: ExportSource, root: string, path: string): Promise<ReadZnode | undefined> {
   try {
     for (let attempt = 0; attempt < READS_MAX; attempt++) {
-      const [{ data, stat }, guarded] = await Promise.all([client.get(path), client.getAcl(path)]);
+      const [{ data, stat }, lifetime, guarded] = await Promise.all([
+        client.get(path),
+        lifetimeOf(client, path),
+        client.getAcl(path),
+      ]);
       if (!isExported(root, path, stat)) return undefined;
       if (hasSameAcl(stat, guarded.stat))
-        return { znode: exportedZnode(relativePath(root, path), data, guarded.acl, counterOf(stat)), stat };
+        return {
+          znode: {
+            ...exportedZnode(relativePath(root, path), data, guarded.acl, counterOf(stat)),
+            ...lifetime,
+          },
+          stat,
+        };
     }
   } catch (error) {
     if (isCode(error, "NONODE")) return undefined;
@@ -128,6 +157,14 @@ async function readZnode(client: ExportSource, root: string, path: string): Prom
   const hint = "its ACL kept changing while it was read";
   const codeNumber = ErrorCode.BADVERSION;
   throw new KeeperError({ code: "BADVERSION", codeNumber, path, op: "getACL", zxid: ZXID_NONE, hint });
+}
+
+/** Apache's servers do not reveal it, so their containers and TTL znodes look persistent. */
+async function lifetimeOf(source: ExportSource, path: string): Promise<Lifetime> {
+  if (source.lifetimeOf !== undefined) return source.lifetimeOf(path);
+  const { mode, ttlMs } = (await inspect(source, "znode", path)) ?? {};
+  if (mode === "persistent-ttl") return { mode: "ttl", ttlMs };
+  return mode === "container" ? { mode } : {};
 }
 
 /** Data and ACL take two requests. Data with the ACL of another time could be open to everybody in a copy. */

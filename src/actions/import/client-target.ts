@@ -3,6 +3,7 @@ import {
   type ACL,
   type AclResult,
   type Client,
+  type CreateOp,
   MisuseError,
   OPEN_ACL,
   op,
@@ -115,15 +116,16 @@ function unavailable(error: unknown): "missing" | "unreadable" {
   return absence(error) === "NONODE" ? "missing" : "unreadable";
 }
 
-interface DecodedWrite extends Pick<ImportWrite, "lifetime"> {
+interface DecodedWrite {
   readonly path: string;
   readonly data: Uint8Array | null;
   readonly acl: readonly ACL[];
   readonly version: number | undefined;
+  readonly lifetime: Pick<CreateOp, "mode" | "ttlMs">;
 }
 
 function decode(write: ImportWrite): DecodedWrite {
-  const { path, acl, version, lifetime } = write;
+  const { path, acl, version, mode, ttlMs } = write;
   if (version === undefined && acl?.some(isMasked))
     throw new MisuseError(`the ACL for ${path} lacks a password hash and would lock that user out`);
   return {
@@ -131,12 +133,14 @@ function decode(write: ImportWrite): DecodedWrite {
     data: dataOf(write),
     acl: acl === undefined ? OPEN_ACL : aclFromEntries(acl),
     version,
-    lifetime,
+    lifetime: mode === "ttl" ? { mode: "persistent-ttl", ttlMs: ttlMs! } : { ...(mode && { mode }) },
   };
 }
 
-function operationOf({ path, data, acl, version }: DecodedWrite): WriteOp {
-  return version === undefined ? op.create(path, { data, acl }) : op.set(path, data, { version });
+function operationOf({ path, data, acl, version, lifetime }: DecodedWrite): WriteOp {
+  return version === undefined
+    ? op.create(path, { data, acl, ...lifetime })
+    : op.set(path, data, { version });
 }
 
 /**

@@ -2,7 +2,6 @@
 
 import { pathAndAncestors } from "../../protocol/path.ts";
 import { grantsMore, splitAclEntry } from "../acl-entry.ts";
-import { listed } from "../action-error.ts";
 import type { ExportedZnode } from "../export/export-format.ts";
 
 type Acl = readonly string[];
@@ -10,17 +9,18 @@ type Acl = readonly string[];
 export const OPEN: Acl = ["world:anyone:cdrwa"];
 
 /**
- * Warns where the default ACL of an import leaves znodes more open than the user can expect.
+ * Finds where the default ACL of an import leaves znodes more open than the user can expect: existing ones that are
+ * `tooOpen` for it, and new ones that are more `exposed` than their parents.
  * @param znodes those without an ACL in the source. A new one has the ACL that it is going to get.
  * @param stored the ACLs of the existing znodes, including the nearest existing ancestor of each new one
  * @param identities what an `auth` entry stands for, as `scheme:id`. Without them, only public access is compared.
  */
-export function accessWarnings(
+export function excessAccess(
   znodes: readonly ExportedZnode[],
   stored: ReadonlyMap<string, Acl>,
   defaultAcl: Acl | "inherited",
   identities: readonly string[] | undefined,
-): string[] {
+): { tooOpen: string[]; exposed: string[] } {
   const resolved = (acl: Acl): Acl => resolvedAcl(acl, identities);
   const tooOpen: string[] = [];
   const exposed: string[] = [];
@@ -35,16 +35,7 @@ export function accessWarnings(
       if (grantsMore(comparable, resolved(defaultAcl))) tooOpen.push(path);
     }
   }
-  const warnings: string[] = [];
-  if (tooOpen.length > 0)
-    warnings.push(
-      `Existing znodes keep their ACL, which allows more than the specified ACL for ${listed(tooOpen)}. Restrict them with: menagerie acl set`,
-    );
-  if (exposed.length > 0)
-    warnings.push(
-      `The ACL for the new ${listed(exposed)} lets more users read than the ACL of the parent. Unless that is intended, restrict it with: menagerie acl set`,
-    );
-  return warnings;
+  return { tooOpen, exposed };
 }
 
 /** Replaces the `auth` entries of an ACL by entries for these identities. */

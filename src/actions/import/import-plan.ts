@@ -3,7 +3,7 @@
 import { batches } from "../../base/batches.ts";
 import { DEPTH_MAX, isTooDeep, parentOf, pathAndAncestors, validatePath } from "../../protocol/path.ts";
 import { grantsMore, isMasked } from "../acl-entry.ts";
-import { listed, PostconditionError } from "../action-error.ts";
+import { ActionError, listed, PostconditionError } from "../action-error.ts";
 import {
   absolutePath,
   type ExportedZnode,
@@ -11,7 +11,7 @@ import {
   type SubtreeExport,
   sortedByPath,
 } from "../export/export-format.ts";
-import { accessWarnings } from "./import-access.ts";
+import { excessAccess } from "./import-access.ts";
 import { countersFor } from "./import-counters.ts";
 import { type Growth, quotaExcess } from "./import-quotas.ts";
 import { type Existing, type ImportTarget, type ImportWrite, limitsOf } from "./import-target.ts";
@@ -23,8 +23,8 @@ export type ImportCounts = Record<"created" | "updated" | "unchanged" | "kept", 
 export interface ImportOptions {
   /** Where the root of the export goes. */
   readonly root: string;
-  /** What happens to the data of existing znodes. Their ACLs never change. */
-  readonly existing: "keep" | "overwrite";
+  /** What happens to existing znodes that differ from the source. Their ACLs never change. */
+  readonly existing: "reject" | "keep" | "overwrite";
   /** For new znodes that have no ACL in the source. "inherited" is the ACL of the parent, if that is imported too. */
   readonly defaultAcl?: readonly string[] | "inherited" | undefined;
   /** What an `auth` entry of `defaultAcl` stands for, as `scheme:id`. */
@@ -48,6 +48,8 @@ export interface ImportPlan extends Pick<ImportOptions, "acceptsData" | "require
   readonly kept?: readonly string[];
   /** The sequence counters to raise after the writes. */
   readonly raises: readonly ImportWrite[];
+  /** The parents of sequential znodes. The import fails if the counter of one stays too low. */
+  readonly sequenced?: ReadonlySet<string>;
   /** The znodes that are checked in the end. */
   readonly expected?: readonly string[];
   /** Those of them whose data is checked too, by path. */
@@ -86,6 +88,10 @@ export async function planImport(
     throw new ImportError(
       `the export lacks subtrees that its user could not read (${file.unreadable}). Export as a user who may read them, or remove "unreadable" from the file to import the rest`,
     );
+  if (typeof defaultAcl === "object" && file.znodes.every(({ acl }) => acl !== undefined))
+    throw new ImportError(
+      "the specified ACL would apply to nothing, because each znode of the source has its own. Change the ACLs in the source",
+    );
   const writes: ImportWrite[] = [];
   for await (const [ancestor, found] of inspect(target, ancestorsOf(root), signal))
     if (found === "missing") writes.push(ancestor);
@@ -97,11 +103,12 @@ export async function planImport(
   const oldLengths = new Map<string, number>();
   const tooOpen = new Set<string>();
   const exposing = new Set<string>();
-  const znodes = sortedByPath(file.znodes).map(({ path, data, dataBase64, acl }) => ({
+  const znodes = sortedByPath(file.znodes).map(({ path, data, dataBase64, acl, mode, ttlMs }) => ({
     path: absolutePath(root, path),
     data,
     dataBase64,
     acl,
+    ...(mode && { mode, ttlMs }),
   }));
   const kept: string[] = [];
   const acls = new Map<string | undefined, ExportedZnode["acl"]>();
@@ -134,6 +141,7 @@ export async function planImport(
       tooOpen.add(znode.path);
     if (outcome === "created" && tooOpen.has(parentOf(znode.path)!)) exposing.add(parentOf(znode.path)!);
   }
+  if (existing === "reject") rejectMixture({ kept, ephemerals, exposing: [...exposing] });
   await tryWrites(target, writes, signal);
   const growths = levelsOf(writes)
     .flat()
@@ -145,7 +153,14 @@ export async function planImport(
   if (defaultAcl !== undefined) {
     for await (const [{ path }, found] of inspect(target, otherParents(writes, storedAcls), signal))
       if (found !== "missing") storedAcls.set(path, found === "unreadable" ? [] : found.acl);
-    warnings.push(...accessWarnings(withDefaultAcl, storedAcls, defaultAcl, identities));
+    const { tooOpen, exposed } = excessAccess(withDefaultAcl, storedAcls, defaultAcl, identities);
+    const keepsAcl = `Existing znodes keep their ACL, which allows more than the specified ACL for ${listed(tooOpen)}. Restrict them with: menagerie acl set`;
+    if (tooOpen.length > 0 && existing !== "keep") throw new ImportError(keepsAcl, "CONFLICT");
+    if (tooOpen.length > 0) warnings.push(keepsAcl);
+    if (exposed.length > 0)
+      warnings.push(
+        `The ACL for the new ${listed(exposed)} lets more users read than the ACL of the parent. Unless that is intended, restrict it with: menagerie acl set`,
+      );
   }
   if (ephemerals.length > 0)
     warnings.push(
@@ -161,7 +176,7 @@ export async function planImport(
   const recorded = new Map<string, number>();
   for (const { path, counter } of file.znodes) if (counter) recorded.set(absolutePath(root, path), counter);
   for (const path of ephemerals) recorded.delete(path);
-  const { raises, tooHigh } = countersFor(
+  const { raises, sequenced, tooHigh } = countersFor(
     znodes.map(({ path }) => path),
     recorded,
   );
@@ -169,7 +184,24 @@ export async function planImport(
     warnings.push(
       `Names that end in 1000000000 or more are not taken for sequence numbers, so new sequential children of ${listed(tooHigh)} may sort before them`,
     );
-  return { ...plan, raises };
+  return { ...plan, raises, sequenced };
+}
+
+/** Existing znodes would make the result differ from the source, and the caller has not said which side wins. */
+export class MixtureError extends ImportError {}
+
+function rejectMixture({
+  kept,
+  ephemerals,
+  exposing,
+}: Record<"kept" | "ephemerals" | "exposing", readonly string[]>): void {
+  for (const [paths, difference] of [
+    [kept, "other data"],
+    [ephemerals, "an ephemeral znode"],
+    [exposing, "a more open ACL"],
+  ] as const)
+    if (paths.length > 0)
+      throw new MixtureError(`the destination has ${difference} at ${listed(paths)}`, "NODEEXISTS");
 }
 
 /** The existing parents of new znodes that are not `known`. The ACL of `/` names administrators, so it does not count. */
@@ -218,7 +250,7 @@ export function decide(
     );
   }
   if (found.hasSameData) return { outcome: "unchanged" };
-  if (existing === "keep") return { outcome: "kept" };
+  if (existing !== "overwrite") return { outcome: "kept" };
   if (found.isEphemeral)
     throw new ImportError(
       `${path} is ephemeral, so its data would vanish with its session. Stop that client, or remove the znode from the file`,
@@ -252,9 +284,17 @@ export async function* applyImport(
     signal.throwIfAborted();
     tooLow.push(...(await target.write(batch, signal)));
   }
+  const remedy =
+    "That needs the permissions READ, CREATE and DELETE there and room in its quota, and for a large counter ADMIN and a Menagerie leader";
+  const misordered = tooLow.filter((path) => plan.sequenced?.has(path));
+  if (misordered.length > 0)
+    throw new ActionError(
+      `The sequence counter of ${listed(misordered)} could not be raised, so new sequential children would sort before the imported ones or collide with them. ${remedy}.`,
+      "CONFLICT",
+    );
   if (tooLow.length > 0)
     warnings.push(
-      `The sequence counter of ${listed(tooLow)} could not be raised, so new sequential children may repeat numbers, sort before the imported ones or collide with them. Import again with the permissions READ, CREATE and DELETE there and room in its quota. A large counter also needs ADMIN and a Menagerie leader`,
+      `The sequence counter of ${listed(tooLow)} could not be raised, so it may repeat numbers. ${remedy}`,
     );
   await verifyImport(target, plan, signal);
 }

@@ -1,16 +1,10 @@
 import type { ExportedZnode } from "../export/export-format.ts";
 
-export type Lifetime =
-  | { readonly mode: "container" }
-  | { readonly mode: "persistent-ttl"; readonly ttlMs: number };
-
 /** A write of an import, with an absolute path: a create, or with `version` an overwrite of that version's data. */
 export interface ImportWrite extends ExportedZnode {
   readonly version?: number | undefined;
   /** If present, the write only raises the sequence counter of an existing znode to this value. */
   readonly counter?: number | undefined;
-  /** For the copy of a container or a TTL znode. An export does not record it. */
-  readonly lifetime?: Lifetime | undefined;
 }
 
 /** What the target has at the path of a znode. */

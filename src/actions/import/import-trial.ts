@@ -156,6 +156,7 @@ function rejected({ write, shown: path }: Tried, code: string): ImportError {
     NOCHILDRENFOREPHEMERALS: `${path} cannot be created, because ${parent} is ephemeral`,
     QUOTAEXCEEDED: `${path} would exceed a hard quota`,
     APIERROR: `${path} does not fit into the memory of the servers (treeMemoryLimit). Delete something first`,
+    UNIMPLEMENTED: `${path} has a TTL, which needs extendedTypesEnabled=true on every server`,
     NODEEXISTS: `another client has just created ${path}. Import again`,
     BADVERSION: `another client has just changed ${path}. Import again`,
   };

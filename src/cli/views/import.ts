@@ -1,4 +1,5 @@
 import { ImportError, type SubtreeExport } from "../../actions/export/export-format.ts";
+import { MixtureError } from "../../actions/import/import-plan.ts";
 import {
   type ImportChange,
   type ImportResult,
@@ -32,19 +33,28 @@ export interface ImportRequest
   /** How many znodes of the source were left out, because they are ephemeral. */
   readonly ephemerals?: number;
   readonly overwrite?: boolean;
+  readonly keepExisting?: boolean;
   readonly dryRun?: boolean;
 }
 
 /**
  * Imports a subtree and prints the counts. Resolves with the result for `--json`.
- * @param overwriteFlag how the command spells the option that overwrites data
+ * @param flags how the command spells the options that decide about existing znodes
  */
 export async function runImport(
   verb: "import" | "copy",
   exported: SubtreeExport,
-  { root, overwrite, dryRun = false, sourceWarnings = [], ephemerals = 0, ...settings }: ImportRequest,
+  {
+    root,
+    overwrite,
+    keepExisting,
+    dryRun = false,
+    sourceWarnings = [],
+    ephemerals = 0,
+    ...settings
+  }: ImportRequest,
   { client, signal, isJson, out, err }: ViewContext,
-  overwriteFlag = "--overwrite",
+  flags = { overwrite: "--overwrite", keepExisting: "--keep-existing" },
 ): Promise<ImportResult & { readonly path: string; readonly dryRun: boolean }> {
   const done = verb === "copy" ? "Copied" : "Imported";
   const warnings: string[] = [];
@@ -57,13 +67,19 @@ export async function runImport(
   const onUnpruned = (count: number): void => {
     unpruned = count;
   };
-  const options = { root, existing: overwrite ? "overwrite" : "keep", dryRun, signal, onWarning } as const;
+  // A dry run lists the differences that the import would reject.
+  const existing = overwrite ? "overwrite" : keepExisting || dryRun ? "keep" : "reject";
+  const choice = `Add ${flags.overwrite} to replace the data of existing znodes, or ${flags.keepExisting} to leave them as they are`;
+  const options = { root, existing, dryRun, signal, onWarning } as const;
   const counts = await withProgressBar(verb, isJson, (onProgress) =>
     importSubtree(client, exported, { ...settings, ...options, onProgress, onUnpruned }),
-  ).catch((error: unknown) => Promise.reject(rejection(error, done)));
+  ).catch((error: unknown) => {
+    if (error instanceof MixtureError) error.message += `. ${choice}`;
+    throw rejection(error, done);
+  });
   const { created, updated, unchanged, kept, deleted } = counts;
   const pruned = deleted === undefined ? "" : `${deleted} deleted, `;
-  const hint = kept > 0 ? ` (kept: they exist with other data; ${overwriteFlag} overwrites them)` : "";
+  const hint = kept > 0 ? ` (kept: they exist with other data; ${flags.overwrite} overwrites them)` : "";
   const omissions = [
     ephemerals > 0 && counted(ephemerals, "ephemeral znode"),
     unpruned > 0 && `${counted(unpruned, "znode")} that pruning keeps`,
@@ -72,6 +88,7 @@ export async function runImport(
   out(
     `${dryRun ? `Would ${verb}` : done} to ${root}: ${created} created, ${updated} updated, ${pruned}${unchanged} unchanged, ${kept} kept${hint}${leftOut}`,
   );
+  if (kept > 0 && !keepExisting) onWarning(`Without a choice, this ${verb} would be refused. ${choice}`);
   // The files of a directory never had versions.
   const notes = created > 0 && settings.files === undefined ? [VERSIONS_NOTE] : undefined;
   if (notes) err(`Note: ${VERSIONS_NOTE}.`);

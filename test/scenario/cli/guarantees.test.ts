@@ -265,13 +265,13 @@ test("the dashboard lists the deleted children that are still gone", async () =>
   ]);
 });
 
-test("an import spends no more on a sequence counter than its size allows, and warns instead", async () => {
+test("an import spends no more on a sequence counter than its size allows, and fails instead", async () => {
   const root = newRoot();
   const file = join(at.directory, "counter.json");
   const znodes = ["", "/order-0000900000"].map((path) => ({ path, data: null, acl: ["world:anyone:cdrw"] }));
   writeFileSync(file, JSON.stringify({ format: "menagerie-znodes/1", root, znodes }));
   expect(await menagerie("import", file)).toMatchObject({
-    code: 0,
+    code: 1,
     err: expect.stringContaining("could not be raised"),
   });
   expect((await zk.exists(root))!.cversion).toBeLessThan(10);

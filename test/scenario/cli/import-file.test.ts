@@ -44,13 +44,13 @@ test("pruning keeps a parent that the file only implies", async () => {
 });
 
 test.each([
-  ["auth::cdrwa", true],
-  ["auth::cdrwa,world:anyone:r", false],
-])("--acl %s over an open znode is rejected: %s", async (acl, isRejected) => {
+  ["auth::cdrwa", "lets more users read"],
+  ["auth::cdrwa,world:anyone:r", "allows more than the specified ACL"],
+])("--acl %s over an open znode is rejected", async (acl, reason) => {
   const root = await world.plant("/a");
   const { err } = await importPaths(["/a"], [root, "--overwrite", "--acl", acl, "--auth", "ann:s3cr3t"]);
   const { version } = (await world.zk.exists(`${root}/a`))!;
-  expect([err.includes("lets more users read"), version === 0]).toEqual([isRejected, isRejected]);
+  expect([err, version]).toEqual([expect.stringContaining(reason), 0]);
 });
 
 test.each([
@@ -72,6 +72,6 @@ test.each([
 ])("with --acl, a root with %s and the paths %j, the warning is %s", async (acl, paths, warning) => {
   const root = await world.plant();
   await world.ann.setAcl(root, parseAcl(acl));
-  const args = [root, "--acl", "auth::cdrwa,world:anyone:r", "--auth", "ann:s3cr3t"];
+  const args = [root, "--keep-existing", "--acl", "auth::cdrwa,world:anyone:r", "--auth", "ann:s3cr3t"];
   expect(await importPaths(paths, args)).toMatchObject({ code: 0, err: expect.stringMatching(warning) });
 });

@@ -64,7 +64,11 @@ test.each<[string, string | RegExp, object]>([
     "Copied to P/c: 3 created, 0 updated, 0 unchanged, 0 kept\n",
     { source: "P", path: "P/c", created: 3, notes: [VERSIONS_NOTE] },
   ],
-  ["copy P/a P/b", /^Copied to P\/b: 0 created.* 1 kept \(.*--overwrite overwrites them\)\n$/, { kept: 1 }],
+  [
+    "copy P/a P/b --keep-existing",
+    /^Copied to P\/b: 0 created.* 1 kept \(.*--overwrite overwrites them\)\n$/,
+    { kept: 1 },
+  ],
   ["copy P P/c --dry-run", /^Would copy to P\/c: 3 created/, { dryRun: true }],
   ["move P/a P/c --dry-run", "Would move 1 znode to P/c.\n", { notes: [VERSIONS_NOTE] }],
   ["move P/a P/c", "Moved 1 znode to P/c.\n", { source: "P/a", path: "P/c", moved: 1, dryRun: false }],

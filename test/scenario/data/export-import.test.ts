@@ -9,6 +9,7 @@ import { exportLines } from "../../../src/actions/export/export-file.ts";
 import { EXPORT_FORMAT, type ExportedZnode, parseExport } from "../../../src/actions/export/export-format.ts";
 import { clientTarget } from "../../../src/actions/import/client-target.ts";
 import { applyImport, planImport } from "../../../src/actions/import/import-plan.ts";
+import { inspect } from "../../../src/actions/inspect.ts";
 import { aclFromEntries, exportedZnode } from "../../../src/actions/znode-values.ts";
 import { createPrng } from "../../../src/base/prng.ts";
 import { runZkCli } from "../../../src/cli/shell/run-zk-cli.ts";
@@ -80,7 +81,7 @@ const TOOLS: Record<"shell" | "dashboard", Tool> = {
       shell(fixture, `export ${root} ${FILE}`).then(() => readFileSync(FILE, "utf8")),
     async import(fixture, text, root, existing) {
       writeFileSync(FILE, text);
-      const err = await shell(fixture, `import ${FILE} ${root}${existing === "overwrite" ? " -f" : ""}`);
+      const err = await shell(fixture, `import ${FILE} ${root}${existing === "overwrite" ? " -f" : " -k"}`);
       // Every import that creates znodes has this note, which is no warning about the file.
       return err.replace(/^Note: The versions of recreated znodes start again at 0.*\n/m, "");
     },
@@ -150,6 +151,22 @@ describe.each(Object.entries(TOOLS))("the %s", (name, tool) => {
     expect(await dump(zk, "/new/place")).toEqual(await dump(zk, "/m"));
   });
 
+  test("reproduces containers and TTL znodes", async () => {
+    const fixture = await start({ extendedTypesEnabled: "true" });
+    const { zk } = fixture;
+    await zk.create("/m", { mode: "container" });
+    await zk.create("/m/token", { mode: "persistent-ttl", ttlMs: 3_600_000 });
+    await zk.create("/m/plain");
+    await tool.import(fixture, await tool.export(fixture, "/m"), "/n");
+    expect(
+      await Promise.all(["/n", "/n/token", "/n/plain"].map((path) => inspect(zk, "znode", path))),
+    ).toMatchObject([
+      { mode: "container" },
+      { mode: "persistent-ttl", ttlMs: 3_600_000 },
+      { mode: "persistent" },
+    ]);
+  });
+
   test.each([
     ["with ADMIN", OPEN, 5_000_000],
     ["without ADMIN", "world:anyone:cdrw", 1205],
@@ -172,13 +189,13 @@ describe.each(Object.entries(TOOLS))("the %s", (name, tool) => {
   });
 
   test.each([
-    ["world:anyone:cra", "0000000005", "counter of /m/q could not be raised"],
-    ["world:anyone:cdrw", "0005000000", "counter of /m/q could not be raised"],
-    [OPEN, "1700000000", "children of /m/q may sort before them"],
-  ])("warns if the counter stays low under %s with the item %s", async (acl, digits, warning) => {
+    ["world:anyone:cra", "0000000005", /^failed.*counter of \/m\/q could not be raised/s],
+    ["world:anyone:cdrw", "0005000000", /^failed.*counter of \/m\/q could not be raised/s],
+    [OPEN, "1700000000", /^(?!failed).*children of \/m\/q may sort before them/s],
+  ])("reports a counter that stays low under %s with the item %s", async (acl, digits, report) => {
     const fixture = await start();
     const text = fileOf([{ path: "/q", acl: [acl] }, { path: `/q/n-${digits}` }]);
-    expect(await tool.import(fixture, text, "/m")).toContain(warning);
+    expect(await tool.import(fixture, text, "/m").catch((error) => `failed: ${error}`)).toMatch(report);
     expect((await fixture.zk.children("/m/q")).children).toEqual([`n-${digits}`]);
   });
 

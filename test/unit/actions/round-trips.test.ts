@@ -16,6 +16,7 @@ import { NOT_OFFERED, ServerOffer } from "../../../src/client/bulk/server-offer.
 import { type Client, ConnectionError, op, parseAcl, READ_ACL } from "../../../src/client/index.ts";
 import { DELETE_UNCHANGED, SCAN_CHILDREN } from "../../../src/protocol/children-scan.ts";
 import { counterOf } from "../../../src/protocol/counter-marker.ts";
+import { INSPECTIONS } from "../../../src/protocol/inspection.ts";
 import { OpCode } from "../../../src/protocol/opcode.ts";
 import { NO_QUOTA } from "../../../src/protocol/quota-text.ts";
 import { collect, LOST, NEVER_ABORTED as signal } from "../../support/clients/action-world.ts";
@@ -157,6 +158,8 @@ describe("of large values, at most 8 MiB are in flight in", () => {
     for (const method of ["get", "create", "multi"] as const) {
       const call = (zk[method] as (...args: unknown[]) => Promise<never>).bind(zk);
       vi.spyOn(zk, method).mockImplementation((...args: unknown[]) => {
+        // An inspection carries no value.
+        if (String(args[0]).endsWith(INSPECTIONS.znode)) return call(...args);
         most = Math.max(most, ++inFlight);
         return call(...args).finally(() => inFlight--);
       });

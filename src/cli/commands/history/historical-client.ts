@@ -1,3 +1,4 @@
+import type { ExportSource } from "../../../actions/export/export.ts";
 import { aclFromEntries, dataOf } from "../../../actions/znode-values.ts";
 import type { Client } from "../../../client/client.ts";
 import { KeeperError } from "../../../client/errors.ts";
@@ -15,7 +16,7 @@ import { printLine } from "./line-text.ts";
 export async function historicalClient(
   query: HistoryQuery,
   context: HistoricalContext,
-): Promise<Pick<Client, "get" | "exists" | "children" | "getAcl">> {
+): Promise<Pick<Client, "get" | "exists" | "children" | "getAcl"> & ExportSource> {
   const znodes = new Map<
     string | undefined,
     { znode: HistoricalZnodeJson | undefined; children: string[] }
@@ -53,6 +54,10 @@ export async function historicalClient(
     get: read,
     children: read,
     getAcl: read,
+    lifetimeOf(path) {
+      const { mode, ttlMs } = znodes.get(path)?.znode ?? {};
+      return mode === "container" || mode === "ttl" ? { mode, ttlMs } : {};
+    },
     exists: async (path) => (znodes.get(path)?.znode ? (await read(path)).stat : null),
   };
 }

@@ -40,7 +40,7 @@ export interface ImportCommandFlags extends ImportFlags {
 /** `menagerie import`. */
 export async function importCommand(invocation: Invocation<ImportCommandFlags>): Promise<number> {
   const { args, flags } = invocation;
-  const { dryRun = false, overwrite = false, acl } = flags;
+  const { dryRun = false, overwrite = false, keepExisting = false, acl } = flags;
   if (flags.exitCode && !dryRun) throw new CliError("--exit-code applies only with --dry-run.");
   // Parsing a large file blocks the thread, which would use up the time for connecting.
   const input = await readInput(invocation);
@@ -63,6 +63,7 @@ export async function importCommand(invocation: Invocation<ImportCommandFlags>):
     const request: ImportRequest = {
       root,
       overwrite,
+      keepExisting,
       dryRun,
       prunes: flags.prune,
       prefersAtomic: true,

@@ -13,6 +13,7 @@ import { runImport } from "../../views/import.ts";
 
 export interface ImportFlags extends SessionFlags {
   readonly overwrite?: boolean;
+  readonly keepExisting?: boolean;
   readonly dryRun?: boolean;
 }
 

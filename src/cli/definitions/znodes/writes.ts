@@ -25,10 +25,16 @@ const FILE_FLAG: FlagDefinition = {
   description: "read the data from this file, byte for byte; - is standard input",
   complete: "file",
 };
-const OVERWRITE_FLAG: FlagDefinition = {
-  syntax: "--overwrite",
-  description: "replace the data of existing znodes; their ACLs never change",
-};
+const EXISTING_FLAGS: readonly FlagDefinition[] = [
+  { syntax: "--overwrite", description: "replace the data of existing znodes; their ACLs never change" },
+  {
+    syntax: "--keep-existing",
+    description: "leave existing znodes as they are, and create only the missing ones",
+    conflicts: ["overwrite"],
+  },
+];
+const EXISTING_NOTE =
+  "If an existing znode has other data, nothing is written without --overwrite or --keep-existing.";
 
 function versionFlag(what: string): FlagDefinition {
   return {
@@ -169,7 +175,7 @@ export const importTree = defineCommand<ImportCommandFlags>({
   summary: "create znodes from a directory or an export",
   details: [
     "The whole source is checked, and the differences are listed, before anything is written. " +
-      "A change that fits into one multi is atomic. Existing znodes are kept. " +
+      `A change that fits into one multi is atomic. ${EXISTING_NOTE} ` +
       "If the file has several topmost znodes, they are all created under the destination. " +
       `${VERSIONS_NOTE}. The following sources are accepted:`,
     "  a directory   files become znodes and folders their parents, without .git",
@@ -191,7 +197,7 @@ export const importTree = defineCommand<ImportCommandFlags>({
     },
   ],
   flags: [
-    OVERWRITE_FLAG,
+    ...EXISTING_FLAGS,
     { syntax: "--prune", description: "ask, and delete the znodes that the source lacks, except ephemerals" },
     { syntax: "-y, --yes", description: "with --prune: do not ask" },
     {
@@ -224,7 +230,7 @@ export const copy = defineCommand<ImportFlags>({
   suggestedFor: ["cp"],
   group: "data",
   summary: "copy a subtree with its ACLs, within an ensemble or to another one",
-  details: `Ephemeral znodes are skipped. Existing znodes and sequence counters are kept. ${VERSIONS_NOTE}. The connection to --to-server uses only the flags for the destination, never the source's credentials or environment variables.`,
+  details: `Ephemeral znodes are skipped. ${EXISTING_NOTE} Sequence counters are kept, and so are containers and TTLs unless the source is an Apache server. ${VERSIONS_NOTE}. The connection to --to-server uses only the flags for the destination, never the source's credentials or environment variables.`,
   args: [
     { syntax: "<source>", description: "the root of the subtree", complete: "znode" },
     {
@@ -233,7 +239,7 @@ export const copy = defineCommand<ImportFlags>({
       complete: "znode",
     },
   ],
-  flags: [OVERWRITE_FLAG, DRY_RUN_FLAG, ...SESSION_FLAGS, ...DESTINATION_FLAGS],
+  flags: [...EXISTING_FLAGS, DRY_RUN_FLAG, ...SESSION_FLAGS, ...DESTINATION_FLAGS],
   examples: [
     "menagerie copy /config /config-old",
     "menagerie copy /config --server prod:2181 --to-server staging:2181",

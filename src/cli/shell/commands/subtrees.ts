@@ -146,13 +146,14 @@ export const exportTree: ShellCommand = {
 };
 
 /**
- * `import file [path] [-f] [-n]`: restores an export at its original path or at `path`. Existing znodes are left
- * unchanged, unless `-f` overwrites their data. `-n` is a dry run. Every write is checked before the first is made.
+ * `import file [path] [-f|-k] [-n]`: restores an export at its original path or at `path`. Existing znodes with other
+ * data need `-f` or `-k`. `-n` is a dry run. Every write is checked before the first is made.
  */
 export const importTree: ShellCommand = {
   options: {
     rows: [
       { name: "f", description: "overwrite the data of znodes that exist" },
+      { name: "k", description: "keep the znodes that exist with other data" },
       { name: "n", description: "change nothing, only check and count" },
     ],
   },
@@ -160,10 +161,14 @@ export const importTree: ShellCommand = {
   argsMax: 2,
   async run(args, context) {
     const [file = "", path] = args.args;
+    if (args.has("f") && args.has("k")) throw new CliError("Give -f or -k, not both.");
     const exported = await readExport(file, context.err);
     const root = checkPath(path ?? exported.root);
-    const request = { root, overwrite: args.has("f"), dryRun: args.has("n") };
-    return { file, ...(await runImport("import", exported, request, context, "-f")) };
+    const request = { root, overwrite: args.has("f"), keepExisting: args.has("k"), dryRun: args.has("n") };
+    return {
+      file,
+      ...(await runImport("import", exported, request, context, { overwrite: "-f", keepExisting: "-k" })),
+    };
   },
 };
 

@@ -122,6 +122,11 @@ export default {
       await t.ok(`import ${exportFile(t, t.path)} --overwrite`);
       expect(await textOf(t)).toBe("new");
     },
+    async "--keep-existing"(t) {
+      const before = await textOf(t);
+      await t.ok(`import ${exportFile(t, t.path)} --keep-existing`);
+      expect(await textOf(t)).toBe(before);
+    },
     "--prune": prunes,
     "--yes": prunes,
     async "--acl"(t) {
@@ -139,6 +144,12 @@ export default {
       await t.zk.create(`${t.path}/a`, { data: "new" });
       await t.ok(`copy ${t.path}/a ${t.path} --overwrite`);
       expect(await textOf(t)).toBe("new");
+    },
+    async "--keep-existing"(t) {
+      await t.zk.create(`${t.path}/a/b`, { data: "new", parents: true });
+      await t.zk.set(`${t.path}/a`, "new");
+      await t.ok(`copy ${t.path}/a ${t.path} --keep-existing`);
+      expect([await textOf(t), await textOf(t, "/b")]).toEqual([expect.not.stringContaining("new"), "new"]);
     },
     "--dry-run": changesNothing((t) => `copy ${t.path} ${t.path}/copy`),
     "--to-server": (t) => copyThroughRelay(t, ""),

@@ -40,16 +40,16 @@ test("a target of over 1,000 levels is rejected before any request", async () =>
 });
 
 test.each([
-  [{ data: "x" }, true],
-  [{ dataBase64: "/w==" }, true],
-  [{ data: "" }, false],
-  [{ data: null }, false],
-  [{ data: "x", acl: ["world:anyone:r"] }, false],
-])("a private default ACL forbids writing %j to a public znode: %s", async (fields, isRejected) => {
+  [{ data: "x" }, "lets more users read"],
+  [{ dataBase64: "/w==" }, "lets more users read"],
+  [{ data: "" }, "allows more than the specified ACL"],
+  [{ data: null }, "allows more than the specified ACL"],
+  [{ data: "x", acl: ["world:anyone:r"] }, "would apply to nothing"],
+])("a private default ACL forbids writing %j to a public znode", async (fields, reason) => {
   const outcome = await plan(targetWith({ "/r": stored() }), [{ path: "", ...fields }], {
     defaultAcl: ANN,
   }).then(() => "planned", String);
-  expect(outcome).toContain(isRejected ? "lets more users read" : "planned");
+  expect(outcome).toContain(reason);
 });
 
 test.each(["keep", "overwrite"] as const)(

@@ -247,6 +247,7 @@ describe("a sequence counter", () => {
   test("follows the highest number below a billion", () => {
     expect(countersFor(["/a/0999999999", "/a/0000000001", "/b/1000000000"])).toEqual({
       raises: [{ path: "/a", counter: 1_000_000_000 }],
+      sequenced: new Set(["/a", "/b"]),
       tooHigh: ["/b"],
     });
   });

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { accessWarnings, OPEN } from "../../../../src/actions/import/import-access.ts";
+import { excessAccess, OPEN } from "../../../../src/actions/import/import-access.ts";
 import { lostRestrictions } from "../../../../src/actions/import/lost-restrictions.ts";
 import { lostPolicies, rejectExposure } from "../../../../src/actions/move-policies.ts";
 import { checkRules } from "../../../../src/actions/permissions.ts";
@@ -95,9 +95,7 @@ test("a new znode is compared with its nearest existing ancestor", () => {
     ["/a/open", OPEN],
   ]);
   const znodes = ["/elsewhere", "/a/new/deep", "/a/open/new"].map((path) => ({ path }));
-  expect(accessWarnings(znodes, stored, OPEN, [])).toEqual([
-    expect.stringContaining("the new /a/new/deep lets"),
-  ]);
+  expect(excessAccess(znodes, stored, OPEN, [])).toEqual({ tooOpen: [], exposed: ["/a/new/deep"] });
 });
 
 test.each([
@@ -109,18 +107,22 @@ test.each([
     ["/ann", ANN],
     ["/open", OPEN],
   ]);
-  expect(accessWarnings([{ path: "/ann" }, { path: "/open" }], stored, ["auth::cdrwa"], identities)).toEqual([
-    expect.stringContaining(`ACL for ${paths}.`),
-  ]);
+  const { tooOpen } = excessAccess(
+    [{ path: "/ann" }, { path: "/open" }],
+    stored,
+    ["auth::cdrwa"],
+    identities,
+  );
+  expect(tooOpen.join(", ")).toBe(paths);
 });
 
 test("a default ACL is compared by the caller's identities, or else by its public entries", () => {
   const acl = ["auth::cdrwa"];
   const below = (identity: string) =>
-    accessWarnings([{ path: "/a/b", acl }], new Map([["/a", ANN]]), acl, [identity]).length;
+    excessAccess([{ path: "/a/b", acl }], new Map([["/a", ANN]]), acl, [identity]).exposed.length;
   expect(["digest:ann:x", "digest:bob:x"].map(below)).toEqual([0, 1]);
   const existing = (entry: string) =>
-    accessWarnings([{ path: "/a" }], new Map([["/a", [entry]]]), acl, undefined).length;
+    excessAccess([{ path: "/a" }], new Map([["/a", [entry]]]), acl, undefined).tooOpen.length;
   expect(["world:anyone:r", "ip:192.0.2.1:r", "sasl:bob:r"].map(existing)).toEqual([1, 1, 0]);
 });
 

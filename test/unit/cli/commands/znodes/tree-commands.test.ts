@@ -59,7 +59,7 @@ test("tree sums up what it leaves out, and its JSON returns from several levels 
 test("import --prune --yes deletes nothing below a folder that has only empty folders", async () => {
   const root = await world.plant("/mount", "/mount/old");
   const directory = directoryWith({ a: "1", "mount/empty": null });
-  expect((await menagerie("import", directory, root, "--prune", "--yes")).err).toContain(
+  expect((await menagerie("import", directory, root, "--prune", "--yes", "--keep-existing")).err).toContain(
     "there is no file in",
   );
   expect(await world.size(root)).toBe(3);
