@@ -9,11 +9,13 @@ const UNITS: readonly (readonly [names: RegExp, ms: number])[] = [
 
 /**
  * Parses a duration of one of our own options, flags or functions, such as `250ms`, `1.5h` or `2 weeks`, in any case.
- * Returns milliseconds, which may have a fraction, or undefined for any other text.
+ * The exception is `6M`, which often means months. Returns milliseconds, which may have a fraction, or undefined for
+ * any other text.
  *
  * @param bareUnitMs the unit of a number that has none. Without it, the unit is required.
  */
 export function parseDuration(text: string, bareUnitMs?: number): number | undefined {
+  if (/\d\s*M$/.test(text)) return undefined;
   const [, amount, unit = ""] = /^\+?(\d+(?:\.\d+)?)\s*([a-z]*)$/.exec(text.toLowerCase()) ?? [];
   const unitMs = unit === "" ? bareUnitMs : UNITS.find(([names]) => names.test(unit))?.[1];
   return amount === undefined || unitMs === undefined ? undefined : Number(amount) * unitMs;

@@ -19,7 +19,7 @@ export function parsePointInTime(text: string, nowMs: number): PointInTime {
   const word = text.trim().toLowerCase();
   const zxid = Number(word) as Zxid;
   if (/^(0x[0-9a-f]+|\d+)$/.test(word) && isExactZxid(zxid)) return { zxid };
-  const timeMs = word === "now" ? nowMs : (timeAgo(word, nowMs) ?? timeOfDay(word, nowMs) ?? dateTime(word));
+  const timeMs = word === "now" ? nowMs : (timeAgo(text, nowMs) ?? timeOfDay(word, nowMs) ?? dateTime(word));
   // A zxid without its 0x, such as 10000001d, must not be mistaken for millions of days ago.
   if (timeMs !== undefined && timeMs >= 0) return { timeMs };
   throw new InvalidQueryError(
@@ -51,7 +51,7 @@ export function choosePointInTime(
   if ("zxid" in point || word === "now") return { point, isRelative: false };
   const given = `${flag} ${JSON.stringify(text)}`;
   const chosen = localTimeText(point.timeMs);
-  const isRelative = timeAgo(word, nowMs) !== undefined;
+  const isRelative = timeAgo(text, nowMs) !== undefined;
   const isLocal = !isRelative && !/:.*(z|utc|[+-]\d\d:?\d\d)$|t[\d:.,]+ \d/.test(word);
   const secondMs = isLocal ? secondOccurrence(point.timeMs) : undefined;
   // A time of day always means the past.
@@ -85,8 +85,8 @@ function secondOccurrence(timeMs: number): number | undefined {
   return secondMs > timeMs && offsetMsAt(secondMs) === laterOffsetMs ? secondMs : undefined;
 }
 
-function timeAgo(word: string, nowMs: number): number | undefined {
-  const ms = parseDuration(word.replace(/ ago$/, ""));
+function timeAgo(text: string, nowMs: number): number | undefined {
+  const ms = parseDuration(text.trim().replace(/ ago$/i, ""));
   return ms === undefined ? undefined : Math.round(nowMs - ms);
 }
 

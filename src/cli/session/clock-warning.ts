@@ -1,6 +1,7 @@
 import type { Client } from "../../client/client.ts";
 import { parseConnectString } from "../../client/connect-string.ts";
 import type { ConnectOptions } from "../../client/options.ts";
+import { CliError } from "../frame/cli-error.ts";
 
 /**
  * Returns a warning if this machine's clock is far from that of the client's server. A command calls it before it turns
@@ -23,4 +24,14 @@ export async function clockWarning(
     difference &&
     `This machine's clock is ${difference} that of ${server}. Durations count from this machine's time, so they are wrong by that much.`
   );
+}
+
+/** What a command does with a time that it has taken from this machine's clock. */
+export interface ClockUse {
+  readonly changesData: boolean;
+}
+
+/** The refusal of a command that would change data by a wrong time. @param warning says how the clocks differ */
+export function wrongClock(warning: string): CliError {
+  return new CliError(`${warning} Nothing was changed. Correct the clock first.`);
 }

@@ -10,7 +10,7 @@ import { plainConsole } from "../print/output.ts";
 import { painter } from "../print/painter.ts";
 import { endBySignal } from "../process/end-on-signal.ts";
 import { jsonLine, type ViewContext, viewOutput } from "../views/view-context.ts";
-import { clockWarning } from "./clock-warning.ts";
+import { type ClockUse, clockWarning, wrongClock } from "./clock-warning.ts";
 import { CommandConnection, type OpenClient } from "./connection.ts";
 import { guardedClient } from "./guarded-client.ts";
 
@@ -31,8 +31,8 @@ export interface SessionContext extends ViewContext {
    * It is for work that can stop midway. Other commands keep the default, which also ends a blocked process.
    */
   deferTermination(): void;
-  /** Waits for a connection, and prints a warning if this machine's clock is far from the server's. */
-  warnOfClock(): Promise<void>;
+  /** Waits for a connection. If this machine's clock is far from the server's, it refuses a change, or else warns. */
+  checkClock(use: ClockUse): Promise<void>;
 }
 
 /** A command without an output prints no warnings. */
@@ -106,10 +106,12 @@ export function withSession(
       paint: painter(process.stdout.isTTY === true, variables),
       signal,
       deferTermination: () => void process.on("SIGTERM", terminate),
-      async warnOfClock() {
+      async checkClock({ changesData }: ClockUse) {
         await connection.ready(TIMEOUT_MS, undefined, signal);
         const warning = await clockWarning(connection.client, { tls });
-        if (warning !== undefined) output.err(warningLine(warning, flags.json));
+        if (warning === undefined) return;
+        if (changesData) throw wrongClock(warning);
+        output.err(warningLine(warning, flags.json));
       },
     };
     try {

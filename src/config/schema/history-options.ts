@@ -25,6 +25,9 @@ export const keepLimits: ValueType<HistoryKeep | null> = {
   parse(text) {
     if (text.trim() === "") return { ok: true, value: null };
     const value: Record<keyof HistoryKeep, number | null> = { ageMs: null, bytes: null };
+    // Files would be deleted too early for somebody who means months.
+    if (/\d\s*m\b/i.test(text))
+      return { ok: false, reason: "has the unit m, which is unclear. Write min for minutes, or d for days" };
     for (const part of text.trim().split(/\s*,\s*|\s+(?=\d)/)) {
       const ageMs = parseDuration(part);
       const [field, amount] =
@@ -34,13 +37,6 @@ export const keepLimits: ValueType<HistoryKeep | null> = {
       if (value[field] !== null) return { ok: false, reason: "has two limits of the same kind" };
       value[field] = Math.round(amount);
     }
-    // Files would be deleted too early for somebody who means months.
-    if (/\d\s*m\b/i.test(text))
-      return {
-        ok: true,
-        value,
-        correction: "counts in minutes, not months. Write min for minutes, or d for days",
-      };
     return { ok: true, value };
   },
 };

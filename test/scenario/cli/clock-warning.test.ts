@@ -1,4 +1,5 @@
-// A command that turns a duration into a time with its own clock warns if the server's clock is far from it.
+// A command that turns a duration into a time with its own clock warns, or refuses a change, if the server's clock is
+// far from it.
 import { describe, expect, onTestFinished, test } from "vitest";
 import { startFrontEnds } from "../../support/cli/front-ends.ts";
 
@@ -19,7 +20,7 @@ async function serverAhead(offsetMs: number) {
 
 describe.each([
   "find /a --older-than 12h",
-  "find /a --older-than 12h --delete --yes",
+  "find /a --older-than 12h --delete --dry-run",
   "find /a --newer-than 12h",
   "apps /a",
   "rule add --report-only --expires 30d address 192.0.2.1 block --auth ann:s3cr3t",
@@ -50,4 +51,16 @@ test("with --json the warning is a note, and a search without an age has none", 
     text: expect.stringContaining("clock"),
   });
   expect((await at.menagerie("find", "/a")).err).not.toContain("clock");
+});
+
+test.each([
+  ["find", "/a", "--older-than", "1ms", "--delete", "--yes"],
+  ["undo", "--from", "1m ago", "/a", "--yes"],
+])("%s refuses to change data by a wrong clock", async (...line) => {
+  const at = await serverAhead(-24 * HOUR_MS);
+  expect(await at.menagerie(...line)).toMatchObject({
+    code: 1,
+    err: expect.stringContaining("Nothing was changed. Correct the clock first."),
+  });
+  expect(await at.zk.exists("/a/b")).not.toBeNull();
 });

@@ -43,15 +43,12 @@ test.each([
   ]);
 });
 
-test("find shows the cut-off time of an age, and warns that M means minutes", async () => {
+test("find shows the cut-off time of an age", async () => {
   const root = await world.plant();
   const beforeMs = Date.now();
-  const { code, out, err } = await menagerie(`find ${root} --older-than 6M --json`);
-  const [warning, { cutoff }] = err
-    .trim()
-    .split("\n")
-    .map((line) => JSON.parse(line));
-  expect([code, out, warning.text]).toEqual([0, "", expect.stringContaining("6M means minutes")]);
+  const { code, out, err } = await menagerie(`find ${root} --older-than 6m --json`);
+  const { cutoff } = JSON.parse(err);
+  expect([code, out]).toEqual([0, ""]);
   expect(Date.parse(cutoff) + 360_000).toBeGreaterThanOrEqual(beforeMs);
   expect(Date.parse(cutoff) + 360_000).toBeLessThanOrEqual(Date.now());
 });

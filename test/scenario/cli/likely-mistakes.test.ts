@@ -1,4 +1,6 @@
+import { execFileSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
+import { writeFile } from "node:fs/promises";
 import { expect, test } from "vitest";
 import { digestAcl, formatAcl } from "../../../src/client/index.ts";
 import { directoryWith } from "../../support/cli/directories.ts";
@@ -12,15 +14,40 @@ const menagerie = (line: string) => runMenagerie(line.split(" "), { variables: v
 
 test.each([
   ["get ROOT -b -x", "--base64 has no effect"],
-  ["set ROOT -", "--file -"],
-  ["set ROOT --file -", "standard input is empty"],
   ["import DIR ROOT", "no file in"],
-  ["find ROOT --name a/b", "nothing can match"],
-  ["find ROOT --older-than 2d --newer-than 1d", "nothing can match"],
-  ["find ROOT --larger-than 5 --smaller-than 6", "nothing can match"],
 ])("%s succeeds with a warning", async (line, warning) => {
   const result = await menagerie(line.replace("ROOT", await world.plant()).replace("DIR", directoryWith()));
   expect(result).toMatchObject({ code: 0, err: expect.stringContaining(warning) });
+});
+
+test.each([
+  ["set ROOT -", "--file -"],
+  ["set ROOT --file -", "the input is empty"],
+  ["create ROOT/b -", "--file -"],
+  ["create ROOT/b --file -", "the input is empty"],
+  ["find ROOT --older-than 6M --delete --yes", "Write months as days"],
+  ["undo --from 6M ROOT --yes", "neither a zxid nor a time"],
+  ["find ROOT --name a/b", "Nothing can match"],
+  ["find ROOT --older-than 2d --newer-than 1d", "Nothing can match"],
+  ["find ROOT --larger-than 5 --smaller-than 6", "Nothing can match"],
+])("%s is refused", async (line, reason) => {
+  const root = await world.plant("/a");
+  expect(await menagerie(line.replace("ROOT", root))).toMatchObject({
+    code: 1,
+    err: expect.stringContaining(reason),
+  });
+  expect(await world.zk.exists(root)).toMatchObject({ version: 0, numChildren: 1 });
+});
+
+test("set refuses a named pipe that delivers nothing, but stores an empty file", async () => {
+  const [root, directory] = [await world.plant(), directoryWith({ empty: "" })];
+  execFileSync("mkfifo", [`${directory}/pipe`]);
+  const [refused] = await Promise.all([
+    menagerie(`set ${root} --file ${directory}/pipe`),
+    writeFile(`${directory}/pipe`, ""),
+  ]);
+  expect([refused.code, (await world.zk.exists(root))!.version]).toEqual([1, 0]);
+  expect((await menagerie(`set ${root} --file ${directory}/empty`)).code).toBe(0);
 });
 
 test.each([

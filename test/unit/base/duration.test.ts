@@ -27,7 +27,10 @@ it.each([
   });
   expect([backup.intervalMs, backup.fullIntervalMs, storage.snapshotMinIntervalMs]).toEqual([ms, ms, ms]);
   expect([requests.slowRequestThresholdMs, seconds(text) * 1000]).toEqual([ms, ms]);
-  expect(keepLimits.parse(text, "property")).toMatchObject({ ok: true, value: { ageMs: ms } });
+  expect(keepLimits.parse(text.replace(/m$/, "min"), "property")).toMatchObject({
+    ok: true,
+    value: { ageMs: ms },
+  });
   expect(parsePointInTime(`${text} ago`, 1e12)).toEqual({ timeMs: 1e12 - ms });
   expect(durationMs(text as Duration, "test")).toBe(ms);
 });
@@ -48,9 +51,15 @@ it("the error for a malformed duration does not demand digits", () => {
   expect(load).not.toThrow("digits");
 });
 
-it("history.keep warns that m means minutes", () => {
-  expect(keepLimits.parse("6m,1GiB", "property")).toHaveProperty("correction");
-  expect(keepLimits.parse("6min,1MB", "property")).not.toHaveProperty("correction");
+it("a unit that may mean months is rejected", () => {
+  expect(["6m,1GiB", "6M", "6min,1MB"].map((text) => keepLimits.parse(text, "property").ok)).toEqual([
+    false,
+    false,
+    true,
+  ]);
+  expect(() => seconds("6M")).toThrow("a duration");
+  expect(() => parsePointInTime("6M ago", 1e12)).toThrow("neither a zxid nor a time");
+  expect(parsePointInTime("6MIN AGO", 1e12)).toEqual({ timeMs: 1e12 - 360_000 });
 });
 
 it("Apache's purge interval keeps Apache's grammar", () => {

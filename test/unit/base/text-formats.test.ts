@@ -5,7 +5,7 @@ import { nearest } from "../../../src/base/edit-distance.ts";
 import { matchesGlob } from "../../../src/base/glob.ts";
 import { shellWords } from "../../../src/base/shell-words.ts";
 import { shortened } from "../../../src/base/shortened.ts";
-import { shellWord, terminalSafeJson } from "../../../src/base/text.ts";
+import { escapeControls, shellWord } from "../../../src/base/text.ts";
 
 test.each([
   [-5, "0 s"],
@@ -31,7 +31,7 @@ test.each([shellWord, shellWords])("%o quotes whatever a shell would interpret",
 });
 
 test("every control character in JSON is escaped", () => {
-  expect(terminalSafeJson("~\x7f\x9f\xa0")).toBe("~\\u007f\\u009f\xa0");
+  expect(escapeControls("~\x7f\x9f\xa0")).toBe("~\\u007f\\u009f\xa0");
 });
 
 test("a shortened word keeps its characters whole", () => {

@@ -93,8 +93,8 @@ async function search(root: string, invocation: Invocation<AppsFlags>): Promise<
   let coverage: Coverage | undefined;
   await withSession(
     invocation,
-    async ({ client, signal, warnOfClock }) => {
-      await warnOfClock();
+    async ({ client, signal, checkClock }) => {
+      await checkClock({ changesData: false });
       for await (const step of searchApplications(client, root, { ...options, signal })) {
         for (const application of step.applications) found.push(application);
         coverage = step.coverage;

@@ -62,7 +62,7 @@ async function withChosenTimes(
     if ("timeMs" in point && text !== "now") chosen[option] = new Date(point.timeMs).toISOString();
     usesOwnClock ||= isRelative;
   }
-  if (usesOwnClock) await context.warnOfClock?.();
+  if (usesOwnClock) await context.checkClock?.(reading);
   return chosen;
 }
 

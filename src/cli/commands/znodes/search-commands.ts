@@ -20,17 +20,12 @@ export interface DuFlags extends SessionFlags {
   readonly top?: number;
 }
 
-/** A duration, and how the user wrote it. */
-export interface Age {
-  readonly ms: number;
-  readonly text: string;
-}
-
 export interface FindFlags extends SessionFlags, DeleteFoundFlags {
   readonly name?: readonly string[];
   readonly data?: readonly string[];
-  readonly olderThan?: readonly Age[];
-  readonly newerThan?: readonly Age[];
+  /** In milliseconds. */
+  readonly olderThan?: readonly number[];
+  readonly newerThan?: readonly number[];
   readonly largerThan?: readonly number[];
   readonly smallerThan?: readonly number[];
   readonly kind?: readonly ZnodeKind[];
@@ -58,9 +53,7 @@ export async function find(invocation: Invocation<FindFlags>): Promise<number> {
   const given = criteriaOf(flags);
   if (flags.delete && Object.values(given).every((value) => value === undefined))
     note(`Warning: no criterion is given, so --delete selects everything below ${args[0]}.`);
-  for (const { text } of [...(flags.olderThan ?? []), ...(flags.newerThan ?? [])])
-    if (text.endsWith("M")) note(`Warning: ${text} means minutes. Write months as days, such as 180d.`);
-  for (const reason of impossibilities(given)) note(`Warning: nothing can match, because ${reason}.`);
+  for (const reason of impossibilities(given)) throw new CliError(`Nothing can match, because ${reason}.`);
   const criteria = { ...given, nowMs: wallMs() };
   for (const [relation, ageMs] of [
     ["unchanged", given.olderThanMs],
@@ -78,7 +71,8 @@ export async function find(invocation: Invocation<FindFlags>): Promise<number> {
     );
   };
   return search(invocation, async (path, context) => {
-    if (flags.olderThan || flags.newerThan) await context.warnOfClock();
+    if (flags.olderThan || flags.newerThan)
+      await context.checkClock({ changesData: flags.delete === true && !flags.dryRun });
     return flags.delete
       ? deleteFound(path, criteria, flags, { ...context, onUndated, prompt })
       : showFound(path, criteria, { ...context, onUndated });
@@ -106,8 +100,8 @@ function criteriaOf(flags: FindFlags): FindCriteria {
   return {
     names: flags.name,
     texts: flags.data,
-    olderThanMs: olderThan && Math.max(...olderThan.map(({ ms }) => ms)),
-    newerThanMs: newerThan && Math.min(...newerThan.map(({ ms }) => ms)),
+    olderThanMs: olderThan && Math.max(...olderThan),
+    newerThanMs: newerThan && Math.min(...newerThan),
     largerThanBytes: largerThan && Math.max(...largerThan),
     smallerThanBytes: smallerThan && Math.min(...smallerThan),
     kinds: flags.kind,

@@ -1,6 +1,6 @@
 import { parseDuration } from "../../../base/duration.ts";
 import { ZNODE_KINDS, type ZnodeKind } from "../../../protocol/children-scan.ts";
-import type { Age, DuFlags, FindFlags } from "../../commands/znodes/search-commands.ts";
+import type { DuFlags, FindFlags } from "../../commands/znodes/search-commands.ts";
 import { defineCommand } from "../../frame/definition.ts";
 import { SESSION_FLAGS } from "../../frame/flags.ts";
 import { nonEmpty, wholeNumber } from "../../frame/values.ts";
@@ -98,10 +98,11 @@ function each<T>(parse: (text: string) => T): (text: string, previous?: readonly
 }
 
 /** A bare number is rejected, because find(1) reads it as days and our other flags as seconds. */
-function age(text: string): Age {
+function age(text: string): number {
   const ms = parseDuration(text);
-  if (ms === undefined) throw new Error("Write a duration with its unit, such as 90s, 30m or 7d.");
-  return { ms, text };
+  if (ms === undefined)
+    throw new Error("Write a duration with its unit, such as 90s, 30m or 7d. Write months as days.");
+  return ms;
 }
 
 function sizeBytes(text: string): number {

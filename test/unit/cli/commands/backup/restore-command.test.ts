@@ -134,9 +134,10 @@ test("a time is printed as an instant, and one that occurs twice needs an offset
   expect(await run("restore", { at, dryRun: true })).toContain("means 2026-11-01T01:30:00.000-04:00");
 });
 
-test("a duration is counted with a warning if the leader's clock differs, and a zxid without one", async () => {
+test("if the leader's clock differs, a duration is refused or in a dry run warned of, and a zxid is not", async () => {
   const { run } = await backupOf([A]);
   expect(await run("restore", { at: "10m ago", dryRun: true })).toMatch(/clock is .* ahead of that of/);
+  expect(await run("restore", { at: "10m ago", yes: true })).toMatch(/^exit 1\n.*Correct the clock first/s);
   expect(await run("restore", { at: "0x100000001", dryRun: true })).not.toContain("clock");
 });
 

@@ -112,7 +112,7 @@ test("find applies the strictest of repeated ages", async () => {
   expect(
     (await run(`find ${await world.plant()} --older-than 2h --newer-than 3h --newer-than 1h --newer-than 4h`))
       .err,
-  ).toContain("nothing can match");
+  ).toContain("Nothing can match");
 });
 
 test.each([
