@@ -8,7 +8,18 @@ export function shellWord(text: string): string {
   return /^[\w/.@%+=:,-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`;
 }
 
-/** Escapes the control characters that JSON leaves as they are, and that a terminal would obey. */
-export function terminalSafeJson(json: string): string {
-  return json.replace(/[\x7f-\x9f]/g, (control) => `\\u00${control.charCodeAt(0).toString(16)}`);
+/**
+ * Escapes the characters that JSON leaves as they are, but that a terminal would obey, or at which a reader in Python
+ * would split a line.
+ */
+export function escapeControls(json: string): string {
+  return json.replace(
+    /[\x7f-\x9f\u2028\u2029]/g,
+    (control) => `\\u${control.charCodeAt(0).toString(16).padStart(4, "0")}`,
+  );
+}
+
+/** JSON that is one line for every reader. */
+export function oneLineJson(value: unknown): string {
+  return escapeControls(JSON.stringify(value));
 }

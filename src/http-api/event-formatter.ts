@@ -1,3 +1,4 @@
+import { oneLineJson } from "../base/text.ts";
 import type { ChangeEvent } from "../protocol/feed.ts";
 import { zxidText } from "../protocol/zxid.ts";
 import { dataToJson, statToJson } from "./json-forms.ts";
@@ -27,7 +28,7 @@ export class EventFormatter {
       stat: stat && statToJson(stat),
       reason,
     };
-    const fields = JSON.stringify(json).slice(1, -1);
+    const fields = oneLineJson(json).slice(1, -1);
     if (stat === null || data === null) return fields;
     if (this.#cachedChars > CACHED_CHARS_MAX) {
       this.#cache = new WeakMap();

@@ -3,6 +3,7 @@ import type { OutgoingHttpHeaders, ServerResponse } from "node:http";
 import type { OpenFeed } from "../admin/api-host.ts";
 import { setIdleTimeout } from "../admin/http/request-body.ts";
 import { strictOptions, string } from "../base/arguments/index.ts";
+import { oneLineJson } from "../base/text.ts";
 import { znodePath } from "../protocol/argument-schemas.ts";
 import {
   FEED_START_FORMS,
@@ -109,5 +110,5 @@ function positionText(from: string): string {
 }
 
 function endText({ code, message }: { code: string; message: string }, from: string): string {
-  return `event: end\nid: ${from}\ndata: ${JSON.stringify({ code, message, from })}\n\n`;
+  return `event: end\nid: ${from}\ndata: ${oneLineJson({ code, message, from })}\n\n`;
 }

@@ -1,3 +1,4 @@
+import { oneLineJson } from "../../base/text.ts";
 import { type Client, connect } from "../../client/index.ts";
 import { readable } from "../../dashboard/tree/reads.ts";
 import type { ReadableFilter } from "../../monitor/applications/session-names.ts";
@@ -55,7 +56,7 @@ export function listSessions(invocation: SessionsInvocation): Promise<number> {
       return cells.map((cell) => printable(String(cell ?? "-")));
     });
     const lines = flags.json
-      ? sessions.map((session) => JSON.stringify(session))
+      ? sessions.map((session) => oneLineJson(session))
       : formatTable([titles, ...rows]);
     for (const line of lines) output.out(`${line}\n`);
     const cut =

@@ -1,5 +1,6 @@
 import { writeSync } from "node:fs";
 import { withoutPrivateKeys } from "../../base/shown-path.ts";
+import { oneLineJson } from "../../base/text.ts";
 
 /** Where a command writes. */
 export interface Output {
@@ -68,5 +69,5 @@ export function printResult(
   json: object,
   lines: readonly string[],
 ): void {
-  output.out((flags.json ? [JSON.stringify(json)] : lines).map((line) => `${line}\n`).join(""));
+  output.out((flags.json ? [oneLineJson(json)] : lines).map((line) => `${line}\n`).join(""));
 }

@@ -1,3 +1,4 @@
+import { oneLineJson } from "../../base/text.ts";
 import { parseConnectTarget } from "../../client/connect-string.ts";
 import { printableData } from "../../tools/printable.ts";
 import { HISTORY_COMMANDS, type HistoryCommandName, isHistorical } from "../commands/history/usage.ts";
@@ -216,7 +217,7 @@ export class Shell implements ShellControl {
     const { console, paint, isJson } = this.options;
     // JSON consumers expect command results and see connection problems as errors, so skip connection events.
     if (!this.printsEvents || (isJson && event.type === "None")) return;
-    if (isJson) console.out(JSON.stringify({ event }));
+    if (isJson) console.out(oneLineJson({ event }));
     else for (const line of eventLines(event)) console.out(line === "" ? line : paint.cyan(line));
   }
 

@@ -5,7 +5,7 @@ import { isMasked } from "../../actions/acl-entry.ts";
 import { readSubtree } from "../../actions/export/export.ts";
 import { EXPORT_FORMAT, type ExportedZnode } from "../../actions/export/export-format.ts";
 import { replaceFile } from "../../base/replace-file.ts";
-import { terminalSafeJson } from "../../base/text.ts";
+import { escapeControls } from "../../base/text.ts";
 import { copyAcl, involvesAcl } from "../../tools/posix-acl.ts";
 import { CliError } from "../frame/cli-error.ts";
 import { withProgressBar } from "../print/progress-bar.ts";
@@ -29,7 +29,7 @@ export async function exportToFile(
     );
   let text: string;
   try {
-    text = terminalSafeJson(JSON.stringify(exported, null, 2));
+    text = escapeControls(JSON.stringify(exported, null, 2));
   } catch (error) {
     if (!(error instanceof RangeError)) throw error;
     throw tooLarge(path);

@@ -1,4 +1,4 @@
-import { terminalSafeJson } from "../../base/text.ts";
+import { escapeControls } from "../../base/text.ts";
 import type { Client } from "../../client/client.ts";
 import type { Console } from "../print/output.ts";
 import type { Painter } from "../print/painter.ts";
@@ -41,5 +41,5 @@ export class JsonText {
 
 /** The line that `--json` prints for a command's result. */
 export function jsonLine(result: unknown): string {
-  return terminalSafeJson(result instanceof JsonText ? result.text : JSON.stringify(result));
+  return escapeControls(result instanceof JsonText ? result.text : JSON.stringify(result));
 }

@@ -1,3 +1,4 @@
+import { escapeControls } from "../../base/text.ts";
 import { type LogMessage, SEVERITY } from "./line-log.ts";
 
 /** Formats a record as one line of JSON in pino's format, so that tools for pino's logs can read it. */
@@ -8,7 +9,7 @@ export function formatJsonLine(record: LogMessage, serverId: number | null): str
     const json = jsonOf(key === "err" ? describeError(value, []) : value);
     return json === undefined ? [] : [`${JSON.stringify(key)}:${json}`];
   });
-  return `{${members.join(",")},"message":${JSON.stringify(message)}}\n`;
+  return escapeControls(`{${members.join(",")},"message":${JSON.stringify(message)}}\n`);
 }
 
 /** Like `JSON.stringify`, but accepts a BigInt and a circular structure. */

@@ -1,5 +1,5 @@
 import { shortened } from "../../base/shortened.ts";
-import { counted } from "../../base/text.ts";
+import { counted, oneLineJson } from "../../base/text.ts";
 import { type Examination, type Finding, LEVELS } from "../../monitor/health/check.ts";
 import { printable } from "../printable.ts";
 
@@ -31,7 +31,7 @@ export function reportOf(
   if (options.json) {
     // The JSON output calls the fix `remedy`.
     const listed = shown.map(({ fix, ...finding }) => ({ ...finding, remedy: fix }));
-    return { text: `${JSON.stringify({ target, exitCode, findings: listed, gaps })}\n`, exitCode };
+    return { text: `${oneLineJson({ target, exitCode, findings: listed, gaps })}\n`, exitCode };
   }
   const counts = `${counted(errors.length, "error")} and ${counted(warnings.length, "warning")}`;
   const subject = ofTarget === undefined ? target : `the ensemble of ${target}`;

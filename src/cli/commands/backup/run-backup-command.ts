@@ -3,6 +3,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { BackupRejectedError } from "../../../backup/backup-rejected-error.ts";
 import { type DataDisks, sparingDataDisks } from "../../../backup/locations/spare-data-disks.ts";
 import { openArchive } from "../../../backup/open-archive.ts";
+import { oneLineJson } from "../../../base/text.ts";
 import { InvalidQueryError } from "../../../history/history-errors.ts";
 import { nodeClock, nodeRng } from "../../../server/node-ports.ts";
 import { createNodeDisk, diskSpace, isSameDisk } from "../../../storage/node-disk.ts";
@@ -36,7 +37,7 @@ export async function runBackupCommand(
   const print = (text: string, json?: object): void => {
     bar.end();
     if (!flags.json) output.out(`${text}\n`);
-    else if (json !== undefined) output.out(`${JSON.stringify(json)}\n`);
+    else if (json !== undefined) output.out(`${oneLineJson(json)}\n`);
   };
   const warn = (text: string): void => {
     bar.end();

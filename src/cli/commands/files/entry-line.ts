@@ -1,4 +1,4 @@
-import { terminalSafeJson } from "../../../base/text.ts";
+import { oneLineJson } from "../../../base/text.ts";
 import { formatPerms } from "../../../client/acl.ts";
 import type { ACL } from "../../../protocol/records/data.ts";
 import type { FilterOptions } from "../../../tools/toolkits/entry-filter.ts";
@@ -13,7 +13,7 @@ export type ListingFields = Readonly<Record<string, unknown>>;
 
 /** Formats a line as JSON, or for people: the values of `columns`, and then `details` as `name=value`. */
 export function entryLine(columns: ListingFields, details: ListingFields, { json }: ListingOptions): string {
-  if (json) return `${JSON.stringify({ ...columns, ...details })}\n`;
+  if (json) return `${oneLineJson({ ...columns, ...details })}\n`;
   const args = [];
   for (const value of Object.values(columns)) if (value !== undefined) args.push(arg(value));
   for (const [name, value] of Object.entries(details))
@@ -24,7 +24,7 @@ export function entryLine(columns: ListingFields, details: ListingFields, { json
 /** Quotes everything but simple words, so that stored data can neither break the line nor control the terminal. */
 function arg(value: unknown): string {
   if (typeof value === "string" && value !== "null" && /^[\w/.:-]+$/.test(value)) return value;
-  return terminalSafeJson(JSON.stringify(value));
+  return oneLineJson(value);
 }
 
 /** Formats each entry as `scheme:id:permissions`. Unlike the client's `formatAcl`, it accepts whatever a file holds. */

@@ -1,4 +1,5 @@
 import { sleep } from "../../../base/real-time.ts";
+import { oneLineJson } from "../../../base/text.ts";
 import { isServing } from "../../../monitor/health-rules.ts";
 import { LiveView } from "../../../tools/top/live-view.ts";
 import { createSampler } from "../../../tools/top/sampler.ts";
@@ -41,7 +42,7 @@ export function top(invocation: Invocation<TopFlags>): Promise<number> {
     if (sample.members.some(isServing)) sample = await sleep(RATE_MS).then(takeSample);
     await ensemble.close();
     const lines = screenOf(sample, { order: flags.sort, skipped: 0, rows: Infinity, columns: Infinity });
-    output.out(flags.json ? `${JSON.stringify(sample)}\n` : lines.map(({ text }) => `${text}\n`).join(""));
+    output.out(flags.json ? `${oneLineJson(sample)}\n` : lines.map(({ text }) => `${text}\n`).join(""));
     // If the command line names servers, the exit code describes only those.
     const isNamed = (args[0] ?? flags.server) !== undefined;
     const probed = isNamed ? sample.members.slice(0, ensemble.named.length) : sample.members;

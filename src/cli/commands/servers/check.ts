@@ -1,4 +1,5 @@
 import { wallMs } from "../../../base/real-time.ts";
+import { oneLineJson } from "../../../base/text.ts";
 import type { Config } from "../../../config/config.ts";
 import { ConfigError } from "../../../config/config-error.ts";
 import { knownVariables } from "../../../config/environment/assignments.ts";
@@ -36,7 +37,7 @@ export async function checkAsJson(call: CheckCall, variables: Variables, output:
   const into = (lines: string[]) => (text: string | Uint8Array) =>
     void lines.push(...String(text).trimEnd().split("\n"));
   const exitCode = await check(call, variables, { out: into(messages), err: into(errors) });
-  output.out(`${JSON.stringify({ valid: exitCode === 0, messages, errors })}\n`);
+  output.out(`${oneLineJson({ valid: exitCode === 0, messages, errors })}\n`);
   return exitCode;
 }
 

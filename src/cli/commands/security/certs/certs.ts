@@ -2,6 +2,7 @@ import { existsSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
 import { parseWholeUnits } from "../../../../base/duration.ts";
 import { shellWords } from "../../../../base/shell-words.ts";
+import { oneLineJson } from "../../../../base/text.ts";
 import { parseIpAddress } from "../../../../core/auth/ip-address.ts";
 import { ExitCode } from "../../../../server/startup/exit-code.ts";
 import {
@@ -306,7 +307,7 @@ function list({ folders, ensemble, args: [name], options, nowMs, print }: Call):
   if (options.json)
     for (const [name, use, until, state] of rows) {
       const { hosts } = found.find((one) => one.name === name)!;
-      print(JSON.stringify({ name, use: use || "ca", until, state: state || "valid", hosts }));
+      print(oneLineJson({ name, use: use || "ca", until, state: state || "valid", hosts }));
     }
   else for (const line of formatTable([["NAME", "FOR", "UNTIL", "", "HOSTS"], ...rows])) print(line);
   warn(problems);
