@@ -272,11 +272,11 @@ async function lease({ zk, peer }: RecipeContext): Promise<void> {
 }
 
 async function partitioner({ zk }: RecipeContext): Promise<void> {
-  const options = { items: ["a", "b", "c", "d"], identifier: "node", settleMs: 1000 };
+  const options = { items: [1, 2, 9, 10], identifier: "node", settleMs: 1000 };
   await using own = new SetPartitioner(zk, RECIPE, options).start();
   await appears(zk, `${BASE}/seen`);
   const mine = await own.acquired();
-  expect(mine.items).toEqual(["b", "d"]);
+  expect(mine.items).toEqual(["2", "10"]);
   await zk.create(`${BASE}/goodbye`);
 }
 

@@ -142,8 +142,8 @@ def lease():
 
 
 def partitioner():
-    shared = zk.SetPartitioner(BASE + "/recipe", set=["a", "b", "c", "d"], identifier="kazoo", time_boundary=1)
-    while list(shared) != ["a", "c"]:
+    shared = zk.SetPartitioner(BASE + "/recipe", set=[1, 2, 9, 10], identifier="kazoo", time_boundary=1)
+    while list(shared) != [1, 9]:
         if shared.release:
             shared.release_set()
         elif shared.failed:

@@ -26,6 +26,17 @@ test("the default rule sorts copies of its arguments", () => {
   expect(partition("x", Object.freeze([..."yx"]), Object.freeze([..."dcba"]))).toEqual(["a", "c"]);
 });
 
+test("integers are dealt by value, and their texts by characters, as kazoo does", async () => {
+  const numbers = [10, 9, 2, 1];
+  expect(partition("x", [..."xy"], numbers)).toEqual(["1", "9"]);
+  expect(partition("x", [..."xy"], numbers.map(String))).toEqual(["1", "2"]);
+  expect((await start({ items: numbers }, ["z-host-3"])).member.current?.items).toEqual(["1", "9"]);
+});
+
+test.each([[[1, "a"]], [[1.5]]])("the items %j are rejected", async (items) => {
+  await expect(start({ items: items as number[] })).rejects.toThrow("items[0] must be");
+});
+
 test.each([
   ["z-host-1", "bd"],
   ["0-host-3", "ac"],
