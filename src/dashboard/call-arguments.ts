@@ -73,7 +73,9 @@ export const ARGUMENTS = {
     mode: oneOf("enforced", "report-only").default("enforced"),
     expiresInMs: integer({ from: 1000, to: 10 * 365 * 86_400_000 }),
     comment: string.default(""),
+    force: boolean,
   }),
+  enforceRule: strictOptions({ id: string.required(), force: boolean }),
   addresses: strictOptions({ ids: shortListOf(string, "session ids").required() }),
   applications: strictOptions({ path, waiting: ages, taken: ages, lastRun: ages }),
   deadLetters: strictOptions({
