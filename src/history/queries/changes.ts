@@ -12,6 +12,7 @@ import type { Held } from "../replay/partial-tree.ts";
 import { beforeReach, gapAfter, replayAfter, timeOfZxid } from "../replay/reach.ts";
 import { heldFor, Replay } from "../replay/replay.ts";
 import { checkDepth } from "./depth-limit.ts";
+import { focusOnChanges, startOfNewest } from "./period.ts";
 import { notAllowed, type QueryContext, znodeJson } from "./query-context.ts";
 
 /** Lists the changes in a scope, oldest first. It reports a gap in the log and continues at the next snapshot. */
@@ -47,6 +48,15 @@ export class ChangeList {
   /** Counts first and lists in a second pass, so that no data is held in memory. */
   async *#newest(from: Zxid, last: number): AsyncGenerator<HistoryLine> {
     const start = await this.#startOfNewest(from, last);
+    const near = (await startOfNewest(this.#context, start, this.#to, last)) ?? start;
+    if (near === "all") return yield* this.#all(start);
+    // The newest txns fall short if the viewer may not see some of their changes.
+    const cut = near > start ? await this.#cut(near, last) : undefined;
+    yield* this.#all(cut ?? (await this.#cut(start, last)) ?? start);
+  }
+
+  /** The zxid that the `last` changes follow. Undefined if no more than those follow `start`. */
+  async #cut(start: Zxid, last: number): Promise<Zxid | undefined> {
     const zxids = new Fifo<Zxid>();
     let dropped: Zxid | undefined;
     for await (const change of this.#changes(start)) {
@@ -54,7 +64,7 @@ export class ChangeList {
       if (zxids.length > last) dropped = zxids.shift();
     }
     // A txn is listed whole, even if that makes the list longer than requested.
-    yield* this.#all(dropped === undefined ? start : (Math.min(dropped, zxids.peek()! - 1) as Zxid));
+    return dropped === undefined ? undefined : (Math.min(dropped, zxids.peek()! - 1) as Zxid);
   }
 
   /** Goes back through the index until it has passed enough blocks. Nearly every block has a change. */
@@ -81,8 +91,8 @@ export class ChangeList {
   /** Yields the visible changes, and a sentence for each gap. */
   async *#changes(from: Zxid): AsyncGenerator<HistoricalChange | string> {
     const { archive } = this.#context;
-    const held = this.#held;
     const to = this.#to;
+    const held = (await focusOnChanges(this.#context, from, to))?.held ?? this.#held;
     let replay = (await Replay.before(archive, held, from, to)) ?? (await replayAfter(archive, held, -1, to));
     if (replay === undefined) throw await beforeReach(archive, held, to);
     this.#start = Math.max(from, replay.exactFrom) as Zxid;

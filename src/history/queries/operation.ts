@@ -63,8 +63,7 @@ export async function operationOf(archive: Archive, zxid: Zxid, isSingle: boolea
   const record = await recordOf(archive, zxid);
   if (record === undefined) throw new HistoryUnavailableError(`The log has no txn ${zxidText(zxid)}`);
   const { body } = txnOf(record);
-  const paths =
-    body.type === OpCode.closeSession ? body.paths2Delete?.flatMap((path) => path ?? []) : pathsOf(body);
+  const paths = listedPaths(body);
   const single = {
     first: zxid,
     last: zxid,
@@ -250,6 +249,11 @@ function txnOf(record: Pick<LogRecord, "bytes">): Txn {
   return { zxid: header.zxid, timeMs: header.time, body };
 }
 
+/** The paths that a txn changes, or undefined if it does not list them. */
+export function listedPaths(body: TxnBody): string[] | undefined {
+  return body.type === OpCode.closeSession ? body.paths2Delete?.flatMap((path) => path ?? []) : pathsOf(body);
+}
+
 /** The paths that a txn changes at its client's request. */
 function pathsOf(body: TxnBody): string[] {
   // A failed multi is logged with the operations before the one that failed.
@@ -258,7 +262,7 @@ function pathsOf(body: TxnBody): string[] {
   return "path" in body && body.type !== OpCode.check && body.path !== null ? [body.path] : [];
 }
 
-function setsOnlyData(body: TxnBody): boolean {
+export function setsOnlyData(body: TxnBody): boolean {
   const parts = body.type === OpCode.multi ? body.txns : [body];
   return parts.every(({ type }) => type === OpCode.setData || type === OpCode.check);
 }

@@ -5,16 +5,18 @@ import { type HistoricalZnodeJson, HistoryError } from "../../protocol/history.t
 import { zxidText } from "../../protocol/zxid.ts";
 import type { HistoricalZnode, Scope } from "../history-types.ts";
 import type { Archive } from "../replay/archive.ts";
+import type { Focus } from "./focus.ts";
 import type { HistoricalAccess } from "./historical-access.ts";
 import type { QueryTurns } from "./query-turns.ts";
-import type { TxnFocus } from "./txn-focus.ts";
 
 /** What is needed to run one query. */
 export interface QueryContext {
   readonly archive: Archive;
   readonly scope: Scope;
   /** Present if only some znodes of the scope matter. */
-  readonly focus?: TxnFocus | undefined;
+  readonly focus?: Focus | undefined;
+  /** A period with more changed paths than this gets no focus. */
+  readonly changedPathsMax: number;
   readonly access: HistoricalAccess;
   readonly dataBytesMax: number | undefined;
   readonly turns: QueryTurns;

@@ -13,12 +13,13 @@ import { rejectFuture, rejectUnused, zxidAtTime } from "../replay/reach.ts";
 import { heldFor } from "../replay/replay.ts";
 import { ChangeList } from "./changes.ts";
 import { checkQuery } from "./check-query.ts";
+import { type Focus, focusOnOperation } from "./focus.ts";
 import { HistoricalAccess } from "./historical-access.ts";
 import { changedByOthers, operationOf } from "./operation.ts";
+import { CHANGED_PATHS_MAX, focusOnDifferences, focusOnUndo } from "./period.ts";
 import type { QueryContext } from "./query-context.ts";
 import { QueryTurns } from "./query-turns.ts";
 import { differenceLines, stateLines } from "./states.ts";
-import { focusOn, type TxnFocus } from "./txn-focus.ts";
 import { undoLines } from "./undo.ts";
 
 /** Where a query runs, and for whom. */
@@ -31,6 +32,8 @@ export interface QueryOptions {
   readonly nextTurn: () => Promise<void>;
   /** The most memory for all copies of the subtree together. By default there is no limit. */
   readonly bytesMax?: number;
+  /** With 0, every query of a period loads its whole subtree. The results are the same. */
+  readonly changedPathsMax?: number;
 }
 
 /** How many copies of its subtree each kind of query holds. */
@@ -45,14 +48,22 @@ export async function* runQuery(provided: HistoryQuery, options: QueryOptions): 
     dataBytesMax,
     depth = queryType === "diff" || queryType === "undo" ? -1 : 0,
   } = query;
-  const { reader, viewer, findActor, nowMs, nextTurn, bytesMax = Infinity } = options;
+  const {
+    reader,
+    viewer,
+    findActor,
+    nowMs,
+    nextTurn,
+    bytesMax = Infinity,
+    changedPathsMax = CHANGED_PATHS_MAX,
+  } = options;
   viewer?.countRequest("history", path);
   if (viewer?.rulesAllow(path) === false) throw new HistoryError("NOAUTH", deniedByRule(path));
   const archive = await reader.open(Math.floor(bytesMax / COPIES[queryType]));
   const notes: string[] = [];
   const scope: Scope = { path, depth: depth < 0 ? Infinity : depth };
   let { from, to } = await rangeOf(query, scope, archive, nowMs, notes);
-  let focus: TxnFocus | undefined;
+  let focus: Focus | undefined;
   const planNotes: string[] = [];
   if (query.zxid !== undefined) {
     const operation = await operationOf(archive, to, query.extent === "txn");
@@ -66,15 +77,27 @@ export async function* runQuery(provided: HistoryQuery, options: QueryOptions): 
     const shared = await changedByOthers(archive, operation);
     if (changed?.areSubtrees && [...shared].some((each) => isInScope(scope, each)))
       planNotes.push(SHARED_NOTE);
-    focus = changed && focusOn(scope, changed, changed.areSubtrees ? new Set() : shared);
+    focus = changed && focusOnOperation(scope, changed, changed.areSubtrees ? new Set() : shared);
   }
   const access = await HistoricalAccess.of(viewer, archive, scope, Math.min(from, to) as Zxid);
-  const context: QueryContext = { archive, scope, access, dataBytesMax, turns: new QueryTurns(nextTurn) };
+  const context: QueryContext = {
+    archive,
+    scope,
+    access,
+    dataBytesMax,
+    changedPathsMax,
+    turns: new QueryTurns(nextTurn),
+  };
   if (queryType === "changes") yield* new ChangeList(context, findActor, to).lines(from, query.last);
   else {
     if (queryType === "state") yield* stateLines(context, to);
-    else if (queryType === "diff") yield* differenceLines(context, from, to);
-    else yield* withNotes(undoLines({ ...context, focus }, from, to), planNotes);
+    else if (queryType === "diff") {
+      focus = await focusOnDifferences(context, from, to);
+      yield* differenceLines({ ...context, focus }, from, to);
+    } else {
+      if (query.zxid === undefined) focus = await focusOnUndo(context, from);
+      yield* withNotes(undoLines({ ...context, focus }, from, to), planNotes);
+    }
     yield { type: "range", from: zxidText(from), to: zxidText(to) };
   }
   for (const text of notes) yield { type: "note", text };

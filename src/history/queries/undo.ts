@@ -43,7 +43,7 @@ interface Case {
  * deleted after them. A step whose result would reveal data or a name to a new reader is a conflict.
  */
 export async function* undoLines(context: QueryContext, from: Zxid, to: Zxid): AsyncGenerator<HistoryLine> {
-  if (context.focus?.isEmpty) {
+  if (context.focus?.isOperation && context.focus.isEmpty) {
     yield { type: "note", text: `The txn ${zxidText(to)} has changed no znode in this subtree` };
     return;
   }
@@ -62,7 +62,9 @@ export async function* undoLines(context: QueryContext, from: Zxid, to: Zxid): A
     const needsUndo = isOwn && isTouched(was, became) && !isAlike(was, became) && !isAlike(was, now);
     each.isPostponed ||= needsUndo && wouldOpen(each) && now!.stat.numChildren > 0;
     if (isHidden)
-      yield needsUndo || context.focus ? conflict(path, "you may not read it") : { type: "hidden", path };
+      yield needsUndo || context.focus?.isOperation
+        ? conflict(path, "you may not read it")
+        : { type: "hidden", path };
     else if (!needsUndo) yield* await plan.counters(each);
     else if (isRedactionPath(path)) yield skipped(path, "a redaction cannot be undone");
     else if (isRulePath(path)) yield skipped(path, "rules are changed with `menagerie rule`");
