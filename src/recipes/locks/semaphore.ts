@@ -153,7 +153,9 @@ export class Semaphore {
   /** Resolves with the number of permits currently held. */
   async held(options: WaitOptions = {}): Promise<number> {
     checkNoSurplus("Semaphore.held", arguments, 1);
-    return this.#count(startDeadline(`the leases of ${this.path}`, options, "Semaphore.held"));
+    const count = await this.#count(startDeadline(`the leases of ${this.path}`, options, "Semaphore.held"));
+    // A waiter that uses Curator creates its lease before it has a permit.
+    return Math.min(count, this.#options.maxLeases);
   }
 
   /** Waits for a free lease and takes it, while holding the guard. Resolves with undefined if the guard is lost. */

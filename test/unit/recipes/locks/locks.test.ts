@@ -148,7 +148,7 @@ describe("a semaphore", () => {
   test("is full above its limit too", async () => {
     const { other, semaphore } = await full();
     await other.create("/s/leases/extra");
-    expect([await semaphore.tryAcquire(), await semaphore.held()]).toEqual([undefined, 2]);
+    expect([await semaphore.tryAcquire(), await semaphore.held()]).toEqual([undefined, 1]);
   });
 
   test("keeps the order of its waiters through an outage", async () => {
