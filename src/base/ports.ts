@@ -11,6 +11,8 @@ export interface Instant {
   readonly elapsedMs: number;
   /** Wall clock, milliseconds since the Unix epoch; stamped into transactions (ctime, mtime), nothing else. */
   readonly wallMs: number;
+  /** The machine's own wall clock, if `wallMs` can be the fake date of a test. It shows that the machine has slept. */
+  readonly realWallMs?: number;
 }
 
 export interface Clock {

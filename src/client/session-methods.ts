@@ -52,12 +52,9 @@ export abstract class SessionMethods {
     return this.#shared.session;
   }
 
-  /**
-   * Whether the session is guaranteed to be alive right now. This reads the clock, so after a process pause it is
-   * accurate even before {@link state} has been updated. @internal
-   */
-  get isSessionSure(): boolean {
-    return this.#shared.ports.clock.now().elapsedMs < this.#shared.machine.sessionEndsMs;
+  /** The time on the clock of {@link ports} until which the servers are certain to keep the session. @internal */
+  get sessionEndsMs(): number {
+    return this.#shared.machine.sessionEndsMs;
   }
 
   /** A time on the clock of {@link ports} after which a quorum has committed a write of this client. @internal */

@@ -10,10 +10,9 @@ const COMMAND: ArgumentDefinition = {
 };
 const DETAILS =
   "Your command receives MENAGERIE_FENCING_TOKEN, and its exit code is returned. " +
-  "If the connection is lost or the znode is deleted, your command is stopped, and the exit code is 76. " +
+  "If the connection stays broken, no write is confirmed in time, or the znode is deleted, your command is stopped, and the exit code is 76. " +
   "SIGINT, SIGTERM and SIGQUIT are forwarded to it and to the processes that it has started, and the lock passes on when all have ended. " +
-  "On Linux, the lock also waits for the background jobs of a command that exits by itself, if they still have its standard output. " +
-  "It does not wait for those that redirect or discard that output, use setsid or ignore SIGHUP. --wait-for replaces this rule. " +
+  "The lock also waits for the background jobs of a command that exits by itself. If your command starts a service, pass --wait-for command. " +
   "SIGHUP and SIGUSR2 are forwarded to the command's process group, and Ctrl-Z is ignored. " +
   "If no standard stream is a terminal, as under nohup, SIGHUP is ignored, unless MENAGERIE_SIGHUP=stop is set or this is the main process of a container or a systemd unit. On macOS, only the outputs count. " +
   "On Linux without a controlling terminal, as under a supervisor, it is also forwarded to a command that handles it. " +
@@ -25,17 +24,17 @@ export const WAIT_FOR_FLAG: FlagDefinition = {
   description:
     "after the command has exited by itself, wait for nothing else (command), for background jobs that still have its standard output (output), or for all that it has started (all)",
   choices: ["command", "output", "all"],
-  default: "output",
+  default: "all",
 };
 
-/** Returns the flag that chooses what a broken connection does to the command. */
-export function onSuspendedFlag(defaultText: string): FlagDefinition {
-  return {
-    syntax: "--on-suspended <policy>",
-    description: `when the connection breaks, stop the command at once (stop), or only if it is not back within 15 to 25% of the session timeout (grace) (default: ${defaultText})`,
-    choices: ["stop", "grace"],
-  };
-}
+/** What a broken connection does to the command of `lock`, `elect` and `once`. */
+export const ON_SUSPENDED_FLAG: FlagDefinition = {
+  syntax: "--on-suspended <policy>",
+  description:
+    "when the connection breaks, stop the command only if it is not back within 15 to 25% of the session timeout (grace), or at once (stop), which needs no renewals but can notice a failure too late",
+  choices: ["stop", "grace"],
+  default: "grace",
+};
 
 const HOLD_FLAGS: readonly FlagDefinition[] = [
   {
@@ -59,7 +58,7 @@ const HOLD_FLAGS: readonly FlagDefinition[] = [
       "when the lock or leadership is lost, the delay between SIGTERM and SIGKILL (default: a sixth of the session timeout)",
     parse: seconds(0, 3600),
   },
-  onSuspendedFlag("stop"),
+  ON_SUSPENDED_FLAG,
   WAIT_FOR_FLAG,
 ];
 

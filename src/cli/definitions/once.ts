@@ -2,7 +2,7 @@ import type { OnceFlags } from "../commands/once.ts";
 import { defineCommand } from "../frame/definition.ts";
 import { SESSION_FLAGS } from "../frame/flags.ts";
 import { seconds, wholeNumber } from "../frame/values.ts";
-import { onSuspendedFlag, WAIT_FOR_FLAG } from "./coordination.ts";
+import { ON_SUSPENDED_FLAG, WAIT_FOR_FLAG } from "./coordination.ts";
 
 /** `menagerie once`. */
 export const once = defineCommand<OnceFlags>({
@@ -11,8 +11,8 @@ export const once = defineCommand<OnceFlags>({
   summary: "run a scheduled command on one machine of a fleet",
   details:
     "Put the same line into each machine's crontab. The first machine to claim the due time runs your command and returns its exit code. " +
-    "The others exit with 0, or with --skip-exit-code, and print nothing unless that run has already failed. " +
-    "So put steps that depend on each other into one command, with sh -c. " +
+    "The others exit with 77, or with --skip-exit-code, and print nothing unless that run has already failed. " +
+    "Let a systemd timer accept that code with SuccessExitStatus=77, and a Kubernetes CronJob with --skip-exit-code 0. " +
     "If the previous run has not ended, a later one has started, this machine's clock is far ahead, or the ensemble is unavailable, the run is skipped, and the exit code is 75. " +
     "A run whose machine dies is not repeated. " +
     "A machine whose last run has failed lets the others claim first, and one that cannot start the command leaves the due time to them. " +
@@ -38,7 +38,7 @@ export const once = defineCommand<OnceFlags>({
       description:
         "the exit code if the due time has already been claimed, so that this machine runs nothing",
       parse: wholeNumber(0, 255),
-      default: 0,
+      default: 77,
     },
     { syntax: "--last", description: "only print the last run; exit with 1 if there is none" },
     {
@@ -61,10 +61,10 @@ export const once = defineCommand<OnceFlags>({
     {
       syntax: "--kill-after <duration>",
       description:
-        "when the connection is lost, the delay between SIGTERM and SIGKILL (default: a sixth of the session timeout)",
+        "when the run's hold is lost, the delay between SIGTERM and SIGKILL (default: a sixth of the session timeout)",
       parse: seconds(0, 3600),
     },
-    onSuspendedFlag("grace, unless --kill-after exceeds a sixth of the session timeout"),
+    ON_SUSPENDED_FLAG,
     WAIT_FOR_FLAG,
     ...SESSION_FLAGS,
   ],

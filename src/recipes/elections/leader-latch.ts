@@ -25,7 +25,7 @@ export type LeaderEvent = { readonly type: "lead" | "loss"; readonly hold: Hold 
 
 /**
  * Elects one leader among all processes that start a latch on the same path. The others take over in the order in which
- * they joined. The leader steps down when its connection is suspended (see `onSuspended`), and resumes if its session
+ * they joined. The leader steps down before its session can expire (see `onSuspended`), and resumes if the session
  * turns out to be alive.
  *
  * Layout (Curator's LeaderLatch): ephemeral sequential znodes `<path>/_c_<uuid>-latch-<seq>`, with the id as data. The

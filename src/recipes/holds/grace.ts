@@ -1,10 +1,11 @@
-// A *hold* is an acquired lock or leadership (`hold.ts`). With `onSuspended: "stop"`, it ends when its connection
-// closes. That is safe because of the server's *lease*: a server that is cut off from the quorum closes a connection
-// before its session can expire. This file implements "grace", with which a hold survives a quick reconnect.
+// A *hold* is an acquired lock or leadership (`hold.ts`). This file implements its default policy, "grace". The policy
+// "stop" ends a hold when its connection closes, and so relies on the server's *lease*: a server that is cut off from
+// the quorum closes a connection before its session can expire.
 import { type CallOptions, type Client, KeeperError, op } from "../../client/index.ts";
 import { parentOf } from "../../protocol/path.ts";
 import type { Deadline } from "../shared/deadline.ts";
 import { isConnectionLost, retry } from "../shared/retry.ts";
+import { HoldClock } from "./hold-clock.ts";
 
 // These are fractions of the session's timeout. `DISCONNECTED` and `CONNECTED` count from the sending of the last write
 // that a quorum has committed. docs/internals/session-leases.md#holds-that-outlast-their-connection derives the values.
@@ -12,7 +13,7 @@ import { isConnectionLost, retry } from "../shared/retry.ts";
  * When the next *renewal* is sent, a write that changes nothing. It does not wait for the reply to the previous one,
  * which may take two flushes of a slow disk.
  */
-const RENEWAL = 1 / 10;
+export const RENEWAL: number = 1 / 10;
 /** When a hold ends if its client is disconnected. */
 const DISCONNECTED = 1 / 4;
 /** When a hold ends although its client is connected, because a member that is cut off goes on replying. */
@@ -41,13 +42,14 @@ const byConnection = new WeakMap<object, Grace>();
  * is in docs/internals/session-leases.md#holds-that-outlast-their-connection.
  */
 export class Grace {
+  readonly clock: HoldClock;
   readonly #client: Client;
   readonly #members = new Set<GraceMember>();
   /**
-   * A hold that has waited for its turn may have no recent write. Until this time, and while the client stays
-   * connected, the holds rely on the server's lease instead, as they do with "stop".
+   * A hold that has waited for its turn may have no recent write. For `FIRST_WRITE` from this time, and while the
+   * client stays connected, the holds rely on the server's lease instead, as they do with "stop".
    */
-  #firstWriteByMs: number;
+  #beganMs: number;
   /** When the last renewal was sent, unless it was lost with its connection. */
   #sentMs = Number.NEGATIVE_INFINITY;
   /**
@@ -62,7 +64,8 @@ export class Grace {
 
   private constructor(client: Client) {
     this.#client = client;
-    this.#firstWriteByMs = this.#nowMs + this.#timeoutMs * FIRST_WRITE;
+    this.clock = new HoldClock(client);
+    this.#beganMs = this.clock.nowMs();
   }
 
   /** Adds a hold to the `Grace` of its client, which is created for the first one. */
@@ -86,16 +89,21 @@ export class Grace {
    * committed write keeps the holds.
    */
   disconnected(): void {
-    this.#firstWriteByMs = this.#deniedMs = Number.NEGATIVE_INFINITY;
+    this.#beganMs = this.#deniedMs = Number.NEGATIVE_INFINITY;
   }
 
   /** Whether a hold may continue now. It reads the clock, so it is right even if a stall has delayed the timer. */
   covers(isConnected: boolean): boolean {
-    return this.#nowMs < this.#endsMs(isConnected);
+    return this.clock.nowMs() < this.#endsMs(isConnected);
   }
 
-  get #nowMs(): number {
-    return this.#client.ports.clock.now().elapsedMs;
+  /** Says why {@link covers} has returned false. */
+  cause(isConnected: boolean): string {
+    const limitMs = Math.round(this.#timeoutMs * (isConnected ? CONNECTED : DISCONNECTED));
+    const unconfirmed = `no write of the last ${limitMs} ms was confirmed`;
+    return isConnected
+      ? `${unconfirmed}, so the session may expire. The ensemble may have stalled, or this client's calls are queued`
+      : `the connection broke or is blocked, and ${unconfirmed}, so the session may expire`;
   }
 
   get #timeoutMs(): number {
@@ -104,23 +112,25 @@ export class Grace {
 
   /** When the last write that has succeeded was sent. No leader expires the session within one timeout from then. */
   get #confirmedMs(): number {
-    return Math.max(this.#client.confirmedMs, this.#renewedMs);
+    return this.clock.corrected(Math.max(this.#client.confirmedMs, this.#renewedMs));
   }
 
   get #renewAtMs(): number {
-    return Math.max(this.#confirmedMs, this.#sentMs) + this.#timeoutMs * RENEWAL;
+    return Math.max(this.#confirmedMs, this.clock.corrected(this.#sentMs)) + this.#timeoutMs * RENEWAL;
   }
 
   #endsMs(isConnected: boolean): number {
     if (!isConnected) return this.#confirmedMs + this.#timeoutMs * DISCONNECTED;
     // An access rule that rejects the renewals must not end the hold. The server's lease protects the hold then, as it
     // does with "stop".
-    if (this.#deniedMs > this.#confirmedMs) return Number.POSITIVE_INFINITY;
-    return Math.max(this.#confirmedMs + this.#timeoutMs * CONNECTED, this.#firstWriteByMs);
+    if (this.clock.corrected(this.#deniedMs) > this.#confirmedMs) return Number.POSITIVE_INFINITY;
+    const firstWriteByMs = this.clock.corrected(this.#beganMs) + this.#timeoutMs * FIRST_WRITE;
+    return Math.max(this.#confirmedMs + this.#timeoutMs * CONNECTED, firstWriteByMs);
   }
 
   #tick(): void {
-    if (!this.covers(this.#client.state === "connected")) for (const member of this.#members) member.probe();
+    const isSafe = this.covers(this.#client.state === "connected") && this.clock.isSessionSure();
+    if (!isSafe) for (const member of this.#members) member.probe();
     this.#proceed();
   }
 
@@ -132,7 +142,7 @@ export class Grace {
     this.#cancelTick?.();
     const [member] = this.#members;
     if (member === undefined || this.#client.session === undefined) return;
-    const nowMs = this.#nowMs;
+    const nowMs = this.clock.nowMs();
     if (this.#renewAtMs <= nowMs) void this.#renew(member, nowMs);
     const times = [this.#renewAtMs, this.#endsMs(false), this.#endsMs(true)].filter((atMs) => atMs > nowMs);
     // A limit may have passed since the holds were last checked. The next tick must then come at once, to end them.

@@ -4,7 +4,8 @@ import type { Client, ClientState, Zxid } from "../../client/index.ts";
 import { abandonOwned, type OwnedZnode, releaseOwned } from "../shared/deletion.ts";
 import { isSession } from "../shared/retry.ts";
 import { DeletionWatch } from "./deletion-watch.ts";
-import { Grace, type GraceMember } from "./grace.ts";
+import { Grace, type GraceMember, RENEWAL } from "./grace.ts";
+import { HoldClock } from "./hold-clock.ts";
 import { type LossReason, LostError } from "./lost-error.ts";
 import { selfCheckingSignal } from "./self-checking-signal.ts";
 
@@ -13,12 +14,12 @@ export const onSuspended: Schema<"stop" | "grace" | "keep"> = oneOf("stop", "gra
 
 export const HOLD = options({
   /**
-   * What to do when the connection breaks and the session may or may not be alive. "stop" treats the hold as lost
-   * immediately. "grace" keeps it for a moment in which the session cannot expire, so that it survives a quick
-   * reconnect. With "keep", a holder that is cut off never stops, so use it only for work that checks the fencing token.
-   * Default: "stop".
+   * When the hold ends if its session may or may not be alive. "grace" ends it before the session can expire, so it
+   * survives a quick reconnect, and costs an idle client a small write every tenth of the session timeout. "stop" ends it
+   * when the client notices a broken connection, which can be too late. With "keep", a holder that is cut off never
+   * stops, so use it only for work that checks the fencing token. Default: "grace".
    */
-  onSuspended: onSuspended.default("stop"),
+  onSuspended: onSuspended.default("grace"),
 });
 /** Options that control how a {@link Hold} reacts to a broken connection. */
 export interface HoldOptions extends OptionsOf<typeof HOLD> {}
@@ -52,12 +53,14 @@ export class Hold implements AsyncDisposable {
   readonly znode: OwnedZnode;
   readonly #controller = new AbortController();
   #signal: AbortSignal | undefined;
-  #loss: LossReason | undefined;
+  #loss: LostError | undefined;
   readonly #options: HoldOptions;
   readonly #removeListener: () => void;
   readonly #deletion: DeletionWatch;
-  /** Set while the policy is "grace". `shared` decides for all holds of the session how long they may continue. */
-  #grace: { readonly shared: Grace; readonly member: GraceMember } | undefined;
+  /** Set if the policy is "grace". `shared` decides for all holds of the session how long they may continue. */
+  readonly #grace: { readonly shared: Grace; readonly member: GraceMember } | undefined;
+  readonly #clock: HoldClock;
+  #cancelProbe: (() => void) | undefined;
   /** @internal Called before the last release gives up the znode. */
   onReleased: () => void = () => {};
   /** How many calls of {@link release} it takes to end this hold. It is 0 once the hold has ended. */
@@ -80,8 +83,14 @@ export class Hold implements AsyncDisposable {
     this.#options = options;
     this.#deletion = new DeletionWatch(client, znode, (reason) => this.#watchEnded(reason));
     this.#removeListener = client.on("state", (state) => this.#stateChanged(state));
-    this.setGrace(options.onSuspended === "grace");
-    this.#probe();
+    const { onSuspended = "grace" } = options;
+    if (onSuspended === "grace" && this.isOurSession) {
+      const member = { client, path: this.path, probe: () => this.#probe() };
+      this.#grace = { shared: Grace.join(member), member };
+    }
+    this.#clock = this.#grace?.shared.clock ?? new HoldClock(client);
+    if (onSuspended === "stop") this.#probeRegularly();
+    else this.#probe();
   }
 
   /**
@@ -112,7 +121,13 @@ export class Hold implements AsyncDisposable {
 
   /** @internal Whether the znode is known to be deleted. Its name may belong to another client by now. */
   get isDeleted(): boolean {
-    return this.#loss === "deleted";
+    return this.#loss?.reason === "deleted";
+  }
+
+  /** @internal Why the hold was lost before its release, if it was. */
+  get loss(): LostError | undefined {
+    this.#probe();
+    return this.#loss;
   }
 
   /** @internal Whether every hold on the znode has been released. */
@@ -137,7 +152,7 @@ export class Hold implements AsyncDisposable {
    * @throws LostError if the hold was lost or released
    */
   reenter(): this {
-    if (!this.isHeld) throw new LostError(this.path, this.#loss ?? "deleted");
+    if (!this.isHeld) throw this.#loss ?? new LostError(this.path, "deleted");
     this.#depth++;
     return this;
   }
@@ -156,7 +171,10 @@ export class Hold implements AsyncDisposable {
     // If the znode's name can be reused, another client may have created it again. The deletion checks for that first,
     // unless the watch shows that the znode is still ours.
     const isWatched = this.#deletion.isConfirmed && this.#loss === undefined;
-    if (this.#end() && !this.isDeleted) this.#released = releaseOwned(this.#client, this.znode, isWatched);
+    // A short hold has no watch, so only its release shows that somebody has deleted the znode.
+    const onMissing = (): void => void (this.#loss ??= new LostError(this.path, "deleted"));
+    if (this.#end() && !this.isDeleted)
+      this.#released = releaseOwned(this.#client, this.znode, isWatched, onMissing);
     await this.#released;
   }
 
@@ -192,17 +210,6 @@ export class Hold implements AsyncDisposable {
     this.#deletion.start();
   }
 
-  /** @internal Switches between "grace" and "stop", for a holder that knows only now how long it needs to stop. */
-  setGrace(hasGrace: boolean): void {
-    if (!hasGrace) {
-      this.#grace?.shared.leave(this.#grace.member);
-      this.#grace = undefined;
-    } else if (this.#grace === undefined && this.#loss === undefined && this.isOurSession) {
-      const member = { client: this.#client, path: this.path, probe: () => this.#probe() };
-      this.#grace = { shared: Grace.join(member), member };
-    }
-  }
-
   /** @internal Releases the hold of a rejected call in the background. */
   abandon(): void {
     if (this.#end() && !this.isDeleted) abandonOwned(this.#client, this.znode);
@@ -213,8 +220,8 @@ export class Hold implements AsyncDisposable {
   }
 
   /** @internal Marks the hold as lost and aborts its signal, unless the hold has been released. */
-  lose(reason: LossReason): void {
-    if (this.#depth > 0) this.abort(reason);
+  lose(reason: LossReason, detail?: string): void {
+    if (this.#depth > 0) this.abort(reason, detail);
   }
 
   /** @internal Aborts the signal, but keeps the hold, so that the holder can finish its work. */
@@ -223,17 +230,18 @@ export class Hold implements AsyncDisposable {
   }
 
   /** @internal Aborts the signal, even after a release. */
-  abort(reason: LossReason): void {
+  abort(reason: LossReason, detail?: string): void {
     if (this.#loss !== undefined) return;
-    this.#loss = reason;
+    this.#loss = new LostError(this.path, reason, detail);
     // A loss is final. Remove the listener now, or an election loop would leak one per term.
     this.#stopListening();
-    this.#controller.abort(new LostError(this.path, reason));
+    this.#controller.abort(this.#loss);
   }
 
   #stopListening(): void {
     this.#removeListener();
     this.#deletion.stop();
+    this.#cancelProbe?.();
     this.#grace?.shared.leave(this.#grace.member);
   }
 
@@ -249,9 +257,17 @@ export class Hold implements AsyncDisposable {
    * that waited for those would go on working while another client has the lock.
    */
   #probe(): void {
+    if (this.#depth === 0 || this.#loss !== undefined) return;
     const { state } = this.#client;
     if (!this.isOurSession) this.lose(state === "closed" || state === "authFailed" ? "closed" : "expired");
-    else this.#stateChanged(state === "connected" && !this.#client.isSessionSure ? "suspended" : state);
+    else this.#stateChanged(state === "connected" && !this.#clock.isSessionSure() ? "suspended" : state);
+  }
+
+  /** Notices a sleep of the machine even if the holder only listens to its signal. `Grace` has a timer of its own. */
+  #probeRegularly(): void {
+    const { ports, shortestTimeoutMs } = this.#client;
+    this.#cancelProbe = ports.timer.after(shortestTimeoutMs * RENEWAL, () => this.#probeRegularly());
+    this.#probe();
   }
 
   #stateChanged(state: ClientState): void {
@@ -260,7 +276,14 @@ export class Hold implements AsyncDisposable {
     if (reason !== undefined) this.#deletion.isConfirmed = false;
     if (reason === "suspended") this.#grace?.shared.disconnected();
     if (reason !== undefined && reason !== "suspended") this.lose(reason);
-    else if (!this.#outlasts(state)) this.lose("suspended");
+    else if (!this.#outlasts(state)) this.lose("suspended", this.#causeOfSuspension());
+  }
+
+  #causeOfSuspension(): string | undefined {
+    const sleptMs = this.#clock.sleptSince(this.#clock.nowMs() - this.#client.shortestTimeoutMs * RENEWAL);
+    if (sleptMs > 0)
+      return `the machine has slept for ${Math.round(sleptMs)} ms, or its clock was set ahead, so the session may have expired`;
+    return this.#grace?.shared.cause(this.#client.state === "connected");
   }
 
   /** Whether `onSuspended` lets the hold continue while the client is in this state. */

@@ -4,8 +4,8 @@ import { ZooKeeperError } from "../../client/index.ts";
 /**
  * Why a hold was lost, or may have been:
  *
- * - `suspended`: the connection broke or no quorum confirms the session, which may or may not be alive. Or a rule denies
- *   watching the znode.
+ * - `suspended`: the session may or may not be alive, because the connection broke, no write was confirmed in time, or
+ *   the machine has slept. Or a rule denies watching the znode. The message says which.
  * - `expired`: the session has expired.
  * - `deleted`: another client deleted the znode.
  * - `closed`: the client or the recipe was closed, or the leader of a latch has resigned.
@@ -23,9 +23,12 @@ export class LostError extends ZooKeeperError {
   readonly reason: LossReason;
   /** The path of the znode that backed the hold. */
   readonly path: string;
+  /** @internal The part of the message that explains the loss. */
+  readonly detail: string;
 
-  constructor(path: string, reason: LossReason) {
-    super(`${path} is not held any more: ${TEXTS[reason]}`, { retryable: true, outcome: "unknown" });
+  constructor(path: string, reason: LossReason, detail: string = TEXTS[reason]) {
+    super(`${path} is not held any more: ${detail}`, { retryable: true, outcome: "unknown" });
+    this.detail = detail;
     this.reason = reason;
     this.path = path;
   }

@@ -72,8 +72,14 @@ export class Lock {
   }
 
   /** @internal Returns a lock that takes part in an election, so that it also waits for a `LeaderLatch`. */
-  static forElection(client: Client, path: string, id: string, onMixture: (error: Error) => void): Lock {
-    const lock = new Lock(client, path);
+  static forElection(
+    client: Client,
+    path: string,
+    id: string,
+    onMixture: (error: Error) => void,
+    options: HoldOptions = {},
+  ): Lock {
+    const lock = new Lock(client, path, options);
     lock.#contention = new Contention(client, path, electionRules("curator", onMixture), id);
     return lock;
   }
@@ -150,16 +156,23 @@ export class Lock {
   /**
    * Acquires the lock, calls `work`, and releases the lock even if `work` throws. Resolves with the result of `work`,
    * which must stop when `hold.signal` is aborted.
+   * @throws the error of `work`, or else LostError if the lock was lost before `work` returned
    */
   async run<T>(work: (hold: Hold) => Promise<T> | T, options: AcquireOptions = {}): Promise<T> {
     checkNoSurplus("Lock.run", arguments, 2);
     aFunction.check(work, "Lock.run", "work");
     const hold = await this.acquire(ACQUIRE.validate(options, "Lock.run"));
+    let result: T;
     try {
-      return await work(hold);
+      result = await work(hold);
+      // After a pause of the process, only this check notices the loss.
+      void hold.isHeld;
     } finally {
       await hold.release();
     }
+    const { loss } = hold;
+    if (loss !== undefined) throw loss;
+    return result;
   }
 
   /** Resolves with each contender's `data` as a string: first the holder's, then the waiters' in order. */

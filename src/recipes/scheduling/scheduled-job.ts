@@ -124,7 +124,7 @@ export class ScheduledJob implements AsyncDisposable {
   /**
    * Calls `work` if this machine is the first to claim the time `due`, and stores its outcome. The options limit the
    * waits for the ensemble, and not the work.
-   * @throws the error of `work`
+   * @throws the error of `work`, or else LostError if the run's hold was lost before `work` returned
    */
   async run<T>(
     due: Date | number,
@@ -202,7 +202,7 @@ export class ScheduledJob implements AsyncDisposable {
     unlock();
     const current = this.#current;
     if (current !== undefined && !(await settlesWithin(current.returned, this.#options.graceMs))) {
-      current.hold.lose("closed");
+      current.hold.requestStop();
       await settlesWithin(current.returned, this.#options.stopTimeoutMs);
     }
     await awaitCleanup(this.#client, this.#released);
@@ -283,7 +283,7 @@ export class ScheduledJob implements AsyncDisposable {
     };
     const end: StartedRun["end"] = async (outcome, cause) => {
       // A run that was stopped says nothing about its machine.
-      const isTelling = outcome !== "ended" && hold.isHeld && !(cause instanceof MissedRunError);
+      const isTelling = outcome !== "ended" && !hold.signal.aborted && !(cause instanceof MissedRunError);
       if (!finish(() => this.#storeOutcome(claim, outcome, cause, isTelling))) return;
       // The work has had its effect, so a deadline only ends the wait.
       await deadline
@@ -339,14 +339,17 @@ export class ScheduledJob implements AsyncDisposable {
   }
 }
 
-/** Calls `work`, and ends the run with its outcome. */
+/** Calls `work`, and ends the run with its outcome. Rejects if the work fails, or the hold was lost meanwhile. */
 export async function perform<T>({ hold, end }: StartedRun, work: (hold: Hold) => T): Promise<Awaited<T>> {
+  let value: Awaited<T>;
   try {
-    const value = await work(hold);
-    await end(hold.signal.aborted ? "ended" : "succeeded");
-    return value;
+    value = await work(hold);
   } catch (error) {
     await end("failed", error);
     throw error;
   }
+  const { loss } = hold;
+  await end(hold.signal.aborted ? "ended" : "succeeded");
+  if (loss !== undefined) throw loss;
+  return value;
 }

@@ -6,7 +6,7 @@ import { Deadline } from "./deadline.ts";
 import { Denials, isDenied } from "./denials.ts";
 import { recordCleanup } from "./pending-cleanups.ts";
 import { report, type WarningListener } from "./report.ts";
-import { isEnded, isSessionExpired } from "./retry.ts";
+import { isEnded, isSession, isSessionExpired } from "./retry.ts";
 import { identify, type KnownZnode, type WriteGuard, type WriteResult, writeTo } from "./writes.ts";
 
 /** A znode that this process created and can recognise by a GUID. */
@@ -40,11 +40,20 @@ export async function deleteSubtree(client: Client, znode: KnownZnode, deadline:
   await writeTo(client, znode, { isCurrent: true }, deadline, send);
 }
 
-/** Deletes an ephemeral znode of this client, however long that takes. The end of its session deletes it too. */
-export async function deleteOwned(client: Client, znode: OwnedZnode, isCurrent = false): Promise<void> {
+/**
+ * Deletes an ephemeral znode of this client, however long that takes. The end of its session deletes it too.
+ * @param onMissing is called if the session is alive, but somebody else has deleted the znode
+ */
+export async function deleteOwned(
+  client: Client,
+  znode: OwnedZnode,
+  isCurrent = false,
+  onMissing?: () => void,
+): Promise<void> {
   const guard = { isCurrent: isCurrent || !znode.isNameReused, session: znode.stat.ephemeralOwner };
   try {
-    await deleteZnode(client, znode, guard, new Deadline(`removing ${znode.path}`));
+    const result = await deleteZnode(client, znode, guard, new Deadline(`removing ${znode.path}`));
+    if (result === "gone" && isSession(client, guard.session)) onMissing?.();
   } catch (error) {
     if (!isSessionExpired(error) && !isEnded(error)) throw error;
   }
@@ -54,8 +63,13 @@ export async function deleteOwned(client: Client, znode: OwnedZnode, isCurrent =
  * Starts {@link deleteOwned}, and waits for it for at most one session timeout. A denial rejects, but the deletion is
  * retried in the background, because the znode would block other clients until the session ends.
  */
-export function releaseOwned(client: Client, znode: OwnedZnode, isCurrent = false): Promise<void> {
-  const deleted = deleteOwned(client, znode, isCurrent);
+export function releaseOwned(
+  client: Client,
+  znode: OwnedZnode,
+  isCurrent = false,
+  onMissing?: () => void,
+): Promise<void> {
+  const deleted = deleteOwned(client, znode, isCurrent, onMissing);
   const ended = deleted.catch((error) => {
     if (isDenied(error)) abandonOwned(client, znode);
   });

@@ -300,7 +300,7 @@ scenario("an oversized setData keeps the data", async (a) => {
 });
 
 scenario("owners reenter together through two outages and an expiry", async (a, b) => {
-  const lock = new a.recipes.Lock(a.zk, P);
+  const lock = new a.recipes.Lock(a.zk, P, { onSuspended: "stop" });
   const holds = [await lock.acquire({ owner: 1 })];
   for (const ms of [500, 500, 50_000]) {
     await offline(a, ms);

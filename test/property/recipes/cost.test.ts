@@ -35,7 +35,10 @@ const COSTS: Readonly<Record<string, Cost>> = {
     budget: 3,
     backsOff: true,
     async run({ recipes }, clients) {
-      const claims = await Promise.all(clients.map((zk) => new recipes.WorkerIds(zk, PATH).claim()));
+      // The renewals of the early holders are no cost of a claim.
+      const claims = await Promise.all(
+        clients.map((zk) => new recipes.WorkerIds(zk, PATH, { onSuspended: "stop" }).claim()),
+      );
       expect(new Set(claims.map(({ id }) => id))).toEqual(new Set(clients.keys()));
     },
   },

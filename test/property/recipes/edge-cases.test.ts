@@ -33,7 +33,7 @@ scenario("a contender waits exactly for the conflicting ones ahead, in every que
 scenario(
   "an owner reenters after a short outage, and keeps the lock until its last release",
   async (a, b) => {
-    const lock = new a.recipes.Lock(a.zk, P);
+    const lock = new a.recipes.Lock(a.zk, P, { onSuspended: "stop" });
     const outer = await lock.acquire({ owner: 1 });
     await reconnect(a);
     const inner = await lock.acquire({ owner: 1 });
@@ -62,11 +62,11 @@ scenario("a semaphore's waiter and a selector keep their positions through a sho
   await reconnect(a);
   await lease.release();
   await a.sleep(100);
-  expect(events).toEqual(["a leads", "a leads", "a has the lease"]);
+  expect(events).toEqual(["a leads", "a has the lease"]);
 });
 
 scenario("the late release of a lost term leaves the next term alone", async (a) => {
-  const latch = new a.recipes.LeaderLatch(a.zk, P).start();
+  const latch = new a.recipes.LeaderLatch(a.zk, P, { onSuspended: "stop" }).start();
   const lost = await latch.lead();
   await reconnect(a);
   await lost.release();

@@ -40,6 +40,8 @@ it.each<[number, number]>([
         new first.recipes.PartitionWorker(zk, "/recipe", {
           partitions,
           identifier: id,
+          // The renewals of idle holders are no cost of a change.
+          onSuspended: "stop",
           async handler(partition, { signal }) {
             pausesMs.push(first.nowMs - stoppedAtMs.get(partition)!);
             lastStartAtMs = first.nowMs;

@@ -173,6 +173,7 @@ describe.skipIf(lacks("/proc"))("the processes that a command has started", () =
   test.each([
     ["after SIGTERM", `sh -c "trap '' TERM; echo held; read line"; true`, 143],
     ["in the background", "exec 3<&0; (echo held; read line <&3) & exit 7", 7],
+    ["with a log of their own", "exec 3<&0; (read line <&3) >/dev/null 2>&1 & echo held; exit 7", 7],
   ])("keep the lock while they work %s", async (when, script, code) => {
     const path = newPath();
     const { child, closed } = await start("lock", path, "--", "sh", "-c", script);
@@ -183,9 +184,9 @@ describe.skipIf(lacks("/proc"))("the processes that a command has started", () =
     expect(await closed).toBe(code);
   });
 
-  test("may be a service that discards its output, as menagerie does", async () => {
+  test("may be, with --wait-for output, a service that discards its output, as menagerie does", async () => {
     const job = "sh -c 'sleep 600 >/dev/null 2>&1 & echo $! >&2'";
-    const line = `"$NODE" dist/bin/menagerie.js lock ${newPath()} -- ${job} >/dev/null`;
+    const line = `"$NODE" dist/bin/menagerie.js lock ${newPath()} --wait-for output -- ${job} >/dev/null`;
     const env = { ...variables(), NODE: process.execPath };
     const { stderr } = await promisify(execFile)("sh", ["-c", line], { env });
     const pid = Number.parseInt(stderr, 10);
@@ -193,11 +194,13 @@ describe.skipIf(lacks("/proc"))("the processes that a command has started", () =
     expect(isAlive(pid)).toBe(true);
   });
 
-  test("keep the lock with --wait-for all, even if they have detached themselves", async () => {
+  test("keep the lock even if they have detached themselves", async () => {
     const path = newPath();
     const script = `exec 3<&0; setsid sh -c 'echo held; exec >&- 2>&-; read line <&3' & exit 7`;
-    const { child, closed } = await start("lock", path, "--wait-for", "all", "--", "sh", "-c", script);
-    expect(String(await once(child.stderr, "data"))).toContain("Waiting for what it has started");
+    const { child, closed } = await start("lock", path, "--", "sh", "-c", script);
+    expect(String(await once(child.stderr, "data"))).toMatch(
+      /Waiting for what it has started.* --wait-for command/,
+    );
     expect((await run("lock", path, "--wait", "0", "--", "true")).code).toBe(75);
     child.stdin.end();
     expect(await closed).toBe(7);
@@ -214,9 +217,18 @@ describe.skipIf(lacks("/proc"))("the processes that a command has started", () =
   });
 
   test.each(["nohup sleep 600", "setsid sleep 600", "sleep 600 >/dev/null 2>&1", "sleep 600 >/dev/zero"])(
-    "may be a service: %s",
+    "may be a service with --wait-for output: %s",
     async (service) => {
-      const { exited, first } = await start("lock", newPath(), "--", "sh", "-c", `${service} & echo $!`);
+      const { exited, first } = await start(
+        "lock",
+        newPath(),
+        "--wait-for",
+        "output",
+        "--",
+        "sh",
+        "-c",
+        `${service} & echo $!`,
+      );
       onTestFinished(() => void process.kill(Number(first)));
       expect(await exited).toBe(0);
       expect(isAlive(Number(first))).toBe(true);

@@ -16,10 +16,10 @@ test("a retry of a failed run says why it runs nothing", async () => {
   const once = (...args: string[]) => run(server.connectString, ...ONCE, ...args, "--", "false");
   expect(await once("--id", "web1")).toMatchObject({ code: 1, err: "" });
   expect(await once()).toMatchObject({
-    code: 0,
+    code: 77,
     err: expect.stringContaining("failed on web1: exit code 1"),
   });
-  expect((await once("--skip-exit-code", "75")).code).toBe(75);
+  expect((await once("--skip-exit-code", "0")).code).toBe(0);
 });
 
 test.each([
@@ -61,23 +61,24 @@ test("lock does not blame another process if it loses its connection while it wa
 });
 
 test.each([
-  [[], 0],
-  // The server grants at most 40 s, of which grace leaves a sixth.
-  [["--session-timeout", "120", "--kill-after", "10"], 76],
-])("with %j, a reset connection gives the exit code %i", async (flags, code) => {
+  [ONCE, 0],
+  [[...ONCE, "--session-timeout", "120", "--kill-after", "10"], 0],
+  [["lock", "/lock"], 0],
+  [["elect", "/leader"], 0],
+  [[...ONCE, "--on-suspended", "stop"], 76],
+])("with %j, a reset connection gives the exit code %i", async (args, code) => {
   await using server = await startTestServer({ settings: { maxSessionTimeout: 40_000 } });
   await using proxy = await startFaultProxy({ target: server.connectString });
   const command = ["--server", proxy.connectString, "--", "sh", "-c", "echo started; read line"];
-  const program = new RunningProgram([
-    process.execPath,
-    "dist/bin/menagerie.js",
-    ...ONCE,
-    ...flags,
-    ...command,
-  ]);
+  const program = new RunningProgram([process.execPath, "dist/bin/menagerie.js", ...args, ...command]);
   await program.prints(/started/);
   proxy.cut();
-  await until("it reconnects or stops", () => proxy.acceptedCount > 1 || program.stderr !== "", 50_000, 5);
+  await until(
+    "it reconnects or stops",
+    () => proxy.acceptedCount > 1 || program.stderr.includes("Lost"),
+    50_000,
+    5,
+  );
   program.child.stdin.on("error", () => {}).end("\n");
   expect(await program.exited).toBe(code);
 });

@@ -27,7 +27,7 @@ test("one of three machines runs the command, and the others are silent", async 
   const running = () => programs.filter(({ child }) => child.exitCode === null);
   await until("two have skipped the run", () => running().length === 1, 60_000);
   running()[0]!.child.stdin.end("\n");
-  expect((await Promise.all(programs.map(({ exited }) => exited))).sort()).toEqual([0, 0, 3]);
+  expect((await Promise.all(programs.map(({ exited }) => exited))).sort()).toEqual([3, 77, 77]);
   const run = await new ScheduledJob(await server.connect(), "/job").lastRun();
   expect(run).toMatchObject({ outcome: "failed", error: "exit code 3" });
   expect(programs.map(({ output }) => output).join("")).toBe(`${new Date(run!.dueMs).toISOString()}\n`);

@@ -109,7 +109,7 @@ describe("lock", () => {
   it("notifies the holder of a suspended connection, and still releases", async () => {
     await using world = await RecipeWorld.start();
     const [faulty, observer] = await Promise.all([world.faulty(), world.client()]);
-    const stop = await new Lock(faulty, "/stop").acquire();
+    const stop = await new Lock(faulty, "/stop", { onSuspended: "stop" }).acquire();
     const keep = await new Lock(faulty, "/keep", { onSuspended: "keep" }).acquire();
     world.proxy.cut();
     await eventually(() => stop.signal.aborted);
@@ -274,7 +274,7 @@ describe("leader latch", () => {
   it("one leads; the next takes over; a lost connection ends the term, not the candidacy", async () => {
     await using world = await RecipeWorld.start();
     const [faulty, other] = await Promise.all([world.faulty(), world.client()]);
-    await using one = new LeaderLatch(faulty, "/election", { id: "one" }).start();
+    await using one = new LeaderLatch(faulty, "/election", { id: "one", onSuspended: "stop" }).start();
     const first = await one.lead();
     await using two = new LeaderLatch(other, "/election", { id: "two" }).start();
     await eventually(async () => (await two.participants()).length === 2);

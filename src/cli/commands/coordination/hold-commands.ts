@@ -43,9 +43,10 @@ function withLock(
   return withConnection(invocation, { sessionTimeoutMs }, async (connection) => {
     await connection.ready(sessionTimeoutMs);
     const { client } = connection;
-    if (kind === "lock") return work(new Lock(client, path, { data: idOf(flags) }), connection);
+    const { onSuspended } = flags;
+    if (kind === "lock") return work(new Lock(client, path, { data: idOf(flags), onSuspended }), connection);
     const warn = ({ message }: Error): void => invocation.output.err(`Warning: ${message}.\n`);
-    return work(Lock.forElection(client, path, idOf(flags), warn), connection);
+    return work(Lock.forElection(client, path, idOf(flags), warn, { onSuspended }), connection);
   });
 }
 

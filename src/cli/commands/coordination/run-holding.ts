@@ -2,6 +2,7 @@ import { hostname } from "node:os";
 import type { Client } from "../../../client/client.ts";
 import { STOP_TIME } from "../../../recipes/holds/grace.ts";
 import type { Hold } from "../../../recipes/holds/hold.ts";
+import type { LostError } from "../../../recipes/holds/lost-error.ts";
 import { printable } from "../../../tools/printable.ts";
 import { CliError, CliExit } from "../../frame/cli-error.ts";
 import type { Invocation } from "../../frame/definition.ts";
@@ -71,8 +72,7 @@ export async function runHolding(
     });
     if (interrupt.signal.aborted) return exitCodeOfSignal(interrupt.signal.reason);
     if (typeof hold === "number") return hold;
-    if (flags.onSuspended === "grace") hold.setGrace(true);
-    const killAfterMs = trailing.length === 0 ? 0 : limitStop(invocation, client, hold);
+    const killAfterMs = trailing.length === 0 ? 0 : limitStop(invocation, client);
     const lost = abortOf(hold.signal);
     const fencingToken = String(hold.fencingToken);
     if (trailing.length === 0) {
@@ -95,7 +95,10 @@ export async function runHolding(
       await command.stop(killAfterMs);
     }
     const outcome = command === undefined ? "" : " The command was stopped.";
-    throw new CliError(`Lost ${subject} (${hold.signal.reason?.reason}).${outcome}`, HoldExit.lost, "LOST");
+    const loss: LostError | undefined = hold.signal.reason;
+    // The other reasons explain themselves.
+    const cause = loss?.reason === "suspended" ? `suspended: ${loss.detail}` : loss?.reason;
+    throw new CliError(`Lost ${subject} (${cause}).${outcome}`, HoldExit.lost, "LOST");
   } finally {
     for (const signal of signals) process.removeListener(signal, onSignal);
     process.removeListener("SIGHUP", reload);
@@ -104,18 +107,16 @@ export async function runHolding(
 }
 
 /**
- * Returns the delay between SIGTERM and SIGKILL. Grace leaves only a part of the session's timeout for that, so with a
- * longer delay it applies only on request. The servers may have granted another timeout than the flag names.
+ * Returns the delay between SIGTERM and SIGKILL. A lost hold leaves only a part of the session's timeout for that. The
+ * servers may have granted another timeout than the flag names.
  */
-function limitStop({ flags, output }: Invocation<HoldFlags>, client: Client, hold: Hold): number {
+function limitStop({ flags, output }: Invocation<HoldFlags>, client: Client): number {
   const stopMs = client.shortestTimeoutMs * STOP_TIME;
   if (flags.killAfter === undefined) return stopMs;
   const killAfterMs = flags.killAfter * 1000;
-  if (killAfterMs <= Math.ceil(stopMs)) return killAfterMs;
-  if (flags.onSuspended !== "grace") hold.setGrace(false);
-  else
+  if (killAfterMs > Math.ceil(stopMs))
     output.err(
-      `Warning: --on-suspended grace leaves ${Math.round(stopMs)} ms to stop, but --kill-after is longer. A command that stops slowly may overlap the next one.\n`,
+      `Warning: the session timeout leaves ${Math.round(stopMs)} ms to stop, but --kill-after is longer. A command that stops slowly may overlap the next one. Lower --kill-after, or raise --session-timeout.\n`,
     );
   return killAfterMs;
 }

@@ -144,7 +144,10 @@ export class SupervisedCommand {
     for (let awaited = this.#awaited(); awaited.length > 0; awaited = this.#awaited()) {
       if (this.#sent.has("SIGKILL")) this.signal("SIGKILL");
       if (!isReported && performance.now() - beganMs >= LONG_WAIT_MS) {
-        onWarning?.(`${spawnfile} has exited. Waiting for what it has started: ${describe(awaited)}.`);
+        const advice = wasInterrupted ? "" : " To leave a service running, pass --wait-for command.";
+        onWarning?.(
+          `${spawnfile} has exited. Waiting for what it has started: ${describe(awaited)}.${advice}`,
+        );
         isReported = true;
       }
       await sleep(isReported ? SLOW_POLL_MS : POLL_MS);

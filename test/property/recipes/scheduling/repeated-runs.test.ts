@@ -60,11 +60,12 @@ scenario(
 
 scenario("a run that has outlasted its session still prevents the next on its machine", async (a) => {
   const job = new a.recipes.ScheduledJob(a.zk, P);
-  await job.run(1, async () => {
+  const run = job.run(1, async () => {
     await offline(a, 40_000);
     await a.zk.when("connected");
     expect(await job.run(2, () => {})).toEqual({ hasRun: false, reason: "overlap" });
   });
+  await expect(run).rejects.toMatchObject({ name: "LostError" });
 });
 
 scenario(

@@ -1,4 +1,4 @@
-import { existsSync } from "node:fs";
+import { existsSync, rmSync } from "node:fs";
 import { expect } from "vitest";
 import { Lock } from "../../../../src/recipes/index.ts";
 import { startFaultProxy } from "../../../../src/testing/index.ts";
@@ -7,13 +7,13 @@ import type { FlagWorld } from "../../../support/cli/flag-world.ts";
 import { framesOf } from "../../../support/cli/recording-relay.ts";
 import { until } from "../../../support/until.ts";
 
-/** The cases that `once` shares. `policy` is the value of `--on-suspended` that is not the command's default. */
-export function supervisionCases(command: string, policy: "stop" | "grace"): CommandCases {
+/** The cases that `once` shares. */
+export function supervisionCases(command: string): CommandCases {
   return {
     async "--on-suspended"(t) {
       const script = t.file("script", `: > "$0.runs"; until [ -e "$0.ends" ]; do sleep 0.02; done`);
       await using proxy = await startFaultProxy({ target: `127.0.0.1:${t.server.clientPort}` });
-      const flags = `--server ${proxy.connectString} --session-timeout 40 --on-suspended ${policy}`;
+      const flags = `--server ${proxy.connectString} --session-timeout 40 --on-suspended stop`;
       const { result } = t.start(`${command} ${t.path} ${flags} -- sh ${script}`);
       await until("the command runs", () => existsSync(`${script}.runs`), 50_000, 5);
       let hasEnded = false;
@@ -21,16 +21,17 @@ export function supervisionCases(command: string, policy: "stop" | "grace"): Com
       proxy.cut();
       await until("the command has noticed", () => hasEnded || proxy.acceptedCount > 1, 50_000, 5);
       t.file("script.ends", "");
-      expect((await t.ends(result)).code).toBe(policy === "grace" ? 0 : 76);
+      expect((await t.ends(result)).code).toBe(76);
     },
     async "--wait-for"(t) {
-      // The job ends only once menagerie has reported that it waits, or when the folder is removed.
-      const job = `while [ -e "$0" ] && [ ! -e "$0.ends" ]; do sleep 0.02; done`;
-      const script = t.file("script", `(${job}) >/dev/null 2>&1 &`);
-      const running = t.start(`${command} ${t.path} --wait-for all -- sh ${script}`);
-      await until("menagerie reports its job", () => running.text.err !== "", 50_000, 5);
-      t.file("script.ends", "");
-      expect((await t.ends(running.result)).err).toContain("Waiting for what it has started");
+      // The job ends when its script is removed.
+      const script = t.file("script", `(while [ -e "$0" ]; do sleep 0.02; done) >/dev/null 2>&1 &`);
+      const running = t.start(`${command} ${t.path} --wait-for command -- sh ${script}`);
+      let hasEnded = false;
+      void running.result.then(() => (hasEnded = true));
+      await until("menagerie ends or waits", () => hasEnded || running.text.err !== "", 50_000, 5);
+      rmSync(script);
+      expect(await t.ends(running.result)).toMatchObject({ code: 0, err: "" });
     },
   };
 }
@@ -44,7 +45,7 @@ function holdCases(command: string): CommandCases {
     return running;
   }
   return {
-    ...supervisionCases(command, "grace"),
+    ...supervisionCases(command),
     async "--wait"(t) {
       await using _hold = await new Lock(t.zk, t.path).acquire();
       expect((await t.ends(t.run(`${command} ${t.path} --wait 10ms -- false`))).code).toBe(75);

@@ -13,7 +13,7 @@ const lastRun = (t: FlagWorld) => new ScheduledJob(t.zk, t.path).lastRun();
 export default {
   once: {
     line: (t) => `once ${t.path} --last`,
-    ...supervisionCases("once", "stop"),
+    ...supervisionCases("once"),
     async "--period"(t) {
       await t.ok(`once ${t.path} --period 10000019 -- true`);
       expect((await lastRun(t))!.dueMs % 10_000_019_000).toBe(0);

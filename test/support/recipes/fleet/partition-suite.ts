@@ -139,7 +139,7 @@ export function partitionSuite(address: () => string): void {
 
   test("partitions stay through a connection loss, and move when the planner's session expires", async () => {
     const group = new Group(address());
-    const a = await group.join();
+    const a = await group.join({ onSuspended: "stop" });
     const b = await group.join();
     await group.loads([a, b], [6, 6]);
     const { owned } = a.worker;

@@ -46,7 +46,13 @@ test.each(
     "copy / --to-auth a:1 --to-auth b:2 --server x": { toAuth: ["a:1", "b:2"], server: "x" },
     "apps --registry /a,b --registry /c": { registry: ["/a,b", "/c"] },
     "dashboard --allow-host a --allow-host b": { allowHost: ["a", "b"], address: "127.0.0.1" },
-    "lock /a --wait 0 --kill-after 0": { wait: 0, killAfter: 0, sessionTimeout: 15, waitFor: "output" },
+    "lock /a --wait 0 --kill-after 0": {
+      wait: 0,
+      killAfter: 0,
+      sessionTimeout: 15,
+      waitFor: "all",
+      onSuspended: "grace",
+    },
     "once /a --period 366d --offset 0 --skip-exit-code 255": {
       period: 31_622_400,
       offset: 0,

@@ -2,14 +2,15 @@ import { once } from "node:events";
 import { describe, expect, test, vi } from "vitest";
 import { LeaderLatch } from "../../../../src/recipes/elections/leader-latch.ts";
 import { LeaderSelector } from "../../../../src/recipes/elections/leader-selector.ts";
+import type { HoldOptions } from "../../../../src/recipes/holds/hold.ts";
 import { keeperError } from "../../../support/clients/replies.ts";
 import { hasSettled } from "../../../support/held-calls.ts";
 import { advance, valueOrError } from "../../../support/recipes/instant-server.ts";
 import { atOnce, delayNext, deny, observedServer } from "../../../support/recipes/instant-steps.ts";
 
-async function start() {
+async function start(options: HoldOptions = {}) {
   const world = await observedServer();
-  const latch = new LeaderLatch(world.zk, "/e", { id: "", ...world.reports }).start();
+  const latch = new LeaderLatch(world.zk, "/e", { id: "", ...world.reports, ...options }).start();
   const hold = await latch.lead();
   const rival = new LeaderLatch(world.other, "/e", { id: "rival" }).start();
   await advance();
@@ -64,7 +65,7 @@ test("a listener can resign at once", async () => {
 });
 
 test("a lost term that is released late does not affect the next one", async () => {
-  const { latch, hold, link } = await start();
+  const { latch, hold, link } = await start({ onSuspended: "stop" });
   link.cut();
   await link.heal();
   await hold.release();
@@ -73,7 +74,7 @@ test("a lost term that is released late does not affect the next one", async () 
 });
 
 test("a term that is released during the reconnect is not resumed", async () => {
-  const { zk, latch, hold, link } = await start();
+  const { zk, latch, hold, link } = await start({ onSuspended: "stop" });
   const listener = vi.fn();
   link.cut();
   await advance();

@@ -3,7 +3,7 @@ import { describe, expect, test, vi } from "vitest";
 import type { Client } from "../../../../src/client/index.ts";
 import { LeaderLatch } from "../../../../src/recipes/elections/leader-latch.ts";
 import { LeaderSelector } from "../../../../src/recipes/elections/leader-selector.ts";
-import type { Hold } from "../../../../src/recipes/holds/hold.ts";
+import { Hold } from "../../../../src/recipes/holds/hold.ts";
 import { Lock, type LockOptions } from "../../../../src/recipes/locks/lock.ts";
 import { MultiLock } from "../../../../src/recipes/locks/multi-lock.ts";
 import { ReadWriteLock } from "../../../../src/recipes/locks/read-write-lock.ts";
@@ -50,6 +50,7 @@ describe.each(Object.entries(SOURCES))("a hold from %s", (_, acquire) => {
   test.each([
     ["stop", "curator", [false, false]],
     ["grace", "kazoo", [true, false]],
+    [undefined, "curator", [true, false]],
     ["keep", "curator", [true, true]],
   ] as const)("has its data and follows onSuspended: %s (%s)", async (onSuspended, layout, expected) => {
     const { zk, link, text } = await observedServer();
@@ -103,7 +104,7 @@ test.each(["deleted", "suspended"])(
 );
 
 test("a released hold neither releases its renewal nor is lost later", async () => {
-  const { hold, paths, link } = await start();
+  const { hold, paths, link } = await start({ onSuspended: "stop" });
   const renewed = hold.renew();
   await hold.release();
   await hold.release();
@@ -128,7 +129,7 @@ describe("grace", () => {
   test("continues for the remaining holds when one gives it up", async () => {
     const { zk, hold, link } = await start({ onSuspended: "grace" });
     const second = await new Lock(zk, "/m", { onSuspended: "grace" }).acquire();
-    hold.setGrace(false);
+    await hold.release();
     await advance(20_000);
     link.cut();
     await advance();
@@ -149,14 +150,15 @@ describe("grace", () => {
 
   test("gives a later hold its own time for the first write", async () => {
     const { zk, hold } = await start({ onSuspended: "grace" });
-    hold.setGrace(false);
+    const kept = await new Lock(zk, "/m", { onSuspended: "keep" }).acquire();
+    await hold.release();
     await advance(30_000);
     vi.spyOn(zk, "multi").mockReturnValue(new Promise(() => {}));
-    hold.setGrace(true);
+    const later = new Hold(zk, kept.znode);
     await advance(19_999);
-    expect(hold.isHeld).toBe(true);
+    expect(later.isHeld).toBe(true);
     await advance(1);
-    expect(hold.isHeld).toBe(false);
+    expect(later.isHeld).toBe(false);
   });
 
   test.each(["lock", "latch"])(
@@ -182,10 +184,10 @@ describe("grace", () => {
 });
 
 test("after a reconnect, grace no longer waits for its first write", async () => {
-  const { zk, hold, link } = await start();
+  const { zk, hold: kept, link } = await start({ onSuspended: "keep" });
   vi.spyOn(zk, "multi").mockReturnValue(new Promise(() => {}));
   await advance(6000);
-  hold.setGrace(true);
+  const hold = new Hold(zk, kept.znode);
   link.cut();
   await link.heal();
   expect(hold.isHeld).toBe(true);
@@ -208,3 +210,66 @@ test.each([false, true])(
     expect(hold.isHeld).toBe(!reconnects);
   },
 );
+
+test.each([
+  ["stall", 24_000, /: no write of the last 24000 ms was confirmed/],
+  [
+    "broken connection",
+    7500,
+    /: the connection broke or is blocked, and no write of the last 7500 ms was confirmed/,
+  ],
+])("after a %s, the LostError says that no write was confirmed", async (fault, ms, message) => {
+  const { zk, hold, link } = await start();
+  if (fault === "stall") vi.spyOn(zk, "multi").mockReturnValue(new Promise(() => {}));
+  else link.cut();
+  await advance(ms);
+  expect(hold.signal.reason).toMatchObject({ reason: "suspended", message: expect.stringMatching(message) });
+});
+
+describe("a machine that has slept", () => {
+  /** The wall clock jumps, whereas the monotonic clock and the timers have stood still. */
+  const sleep = (ms: number) => vi.setSystemTime(Date.now() + ms);
+
+  test.each([
+    [undefined, [5000], true],
+    [undefined, [25_000], false],
+    [undefined, [13_000, 13_000], false],
+    ["stop", [5000], true],
+    ["stop", [30_000], false],
+    ["keep", [3_600_000], true],
+  ] as const)("with onSuspended: %s, for %j ms, still holds: %s", async (onSuspended, sleeps, isHeld) => {
+    const { hold } = await start({ onSuspended });
+    const aborted = sleeps.map((ms) => sleep(ms) && hold.signal.aborted);
+    expect(aborted.at(-1)).toBe(!isHeld);
+    if (!isHeld) expect(hold.signal.reason.message).toContain("the machine has slept");
+  });
+
+  test.each([undefined, "stop"] as const)("tells a listener (onSuspended: %s)", async (onSuspended) => {
+    const { hold } = await start({ onSuspended });
+    const listener = vi.fn();
+    hold.signal.addEventListener("abort", listener);
+    sleep(60_000);
+    await advance(3000);
+    expect(listener).toHaveBeenCalledOnce();
+  });
+
+  test("ends a hold whose renewals are denied", async () => {
+    const { zk, hold } = await start();
+    vi.spyOn(zk, "multi").mockRejectedValue(keeperError("NOAUTH"));
+    await advance(41_000);
+    sleep(60_000);
+    expect(hold.isHeld).toBe(false);
+  });
+
+  test.each([undefined, "stop"] as const)(
+    "does not add up short sleeps (onSuspended: %s)",
+    async (onSuspended) => {
+      const { hold } = await start({ onSuspended });
+      for (let n = 0; n < 10; n++) {
+        sleep(10_000);
+        await advance(15_000);
+      }
+      expect(hold.isHeld).toBe(true);
+    },
+  );
+});

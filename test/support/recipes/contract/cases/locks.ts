@@ -45,14 +45,16 @@ export const CASES: CallCases = {
   "Lock.run": {
     prepare: (actor) => ({ call: (wait) => lock(actor).run(async () => {}, wait) }),
     isUnlimited: true,
+    rejections: ["LostError"],
   },
   "Lock.run: nested": {
+    rejections: ["LostError"],
     isUnlimited: true,
     prepare(actor) {
       const reentrant = lock(actor);
       const work = async (): Promise<void> => {
         await actor.sleep(100);
-        await reentrant.run(async (hold) => expect(hold.isHeld).toBe(actor.zk.state === "connected"), {
+        await reentrant.run(async (hold) => expect(hold.isHeld).toBe(true), {
           owner: 1,
         });
       };

@@ -36,17 +36,17 @@ test.each([
       identifier: "web1",
     }));
     expect(await run("once /job -- true")).toEqual({
-      code: 0,
+      code: 77,
       out: "",
       err: isMentioned ? expect.stringContaining(`${outcome} on web1\n`) : "",
     });
   },
 );
 
-test("a skipped once succeeds although the last run cannot be read", async () => {
+test("a skipped once has its exit code although the last run cannot be read", async () => {
   vi.spyOn(ScheduledJob.prototype, BEGIN).mockResolvedValue("claimed");
   vi.spyOn(ScheduledJob.prototype, "lastRun").mockRejectedValue(new Error("failed"));
-  expect(await run("once /job -- true")).toEqual({ code: 0, out: "", err: "" });
+  expect(await run("once /job -- true")).toEqual({ code: 77, out: "", err: "" });
 });
 
 test.each(["once /a", "once /a --last -- true", "lock /a", "elect /a --list -- true"])(

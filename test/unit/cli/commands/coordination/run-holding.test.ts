@@ -8,6 +8,7 @@ import {
   SupervisedCommand,
 } from "../../../../../src/cli/commands/coordination/supervised-command.ts";
 import { HANGUP_VARIABLE } from "../../../../../src/cli/process/end-on-signal.ts";
+import { LostError } from "../../../../../src/recipes/holds/lost-error.ts";
 import { heldLock, holdingInvocation, idleChild } from "../../../../support/cli/command-contexts.ts";
 import { idleClient } from "../../../../support/clients/idle-client.ts";
 import { hasSettled, nextTurn } from "../../../../support/held-calls.ts";
@@ -19,7 +20,7 @@ async function start(flags: Partial<HoldFlags>, trailing = ["job"], loss = new A
   syncBuiltinESMExports();
   const stop = vi.spyOn(SupervisedCommand.prototype, "stop").mockResolvedValue();
   const on = vi.spyOn(process, "on");
-  const hold = heldLock(loss.signal, { fencingToken: 7, setGrace: vi.fn() });
+  const hold = heldLock(loss.signal, { fencingToken: 7 });
   const output = { out: vi.fn(), err: vi.fn() };
   const invocation = {
     ...holdingInvocation(trailing, flags),
@@ -44,22 +45,25 @@ async function start(flags: Partial<HoldFlags>, trailing = ["job"], loss = new A
   });
   await nextTurn();
   const terminate = () => on.mock.calls.find(([name]) => name === "SIGTERM")![1]("SIGTERM");
-  return { result, lose, terminate, hold, output, spawn, stop };
+  return { result, lose, terminate, output, spawn, stop };
 }
 
-test.each<[Partial<HoldFlags>, number, boolean[], number]>([
-  [{}, 1000, [], 0],
-  [{ killAfter: 0 }, 0, [], 0],
-  [{ killAfter: 1 }, 1000, [], 0],
-  [{ killAfter: 2 }, 2000, [false], 0],
-  [{ killAfter: 1, onSuspended: "grace" }, 1000, [true], 0],
-  [{ killAfter: 2, onSuspended: "grace" }, 2000, [true], 1],
-])("with %j, a loss leaves the command %i ms", async (flags, stopMs, grace, warnings) => {
-  const { lose, hold, output, stop } = await start(flags);
+test.each<[Partial<HoldFlags>, number, number]>([
+  [{}, 1000, 0],
+  [{ killAfter: 0 }, 0, 0],
+  [{ killAfter: 1 }, 1000, 0],
+  [{ killAfter: 2 }, 2000, 1],
+])("with %j, a loss leaves the command %i ms", async (flags, stopMs, warnings) => {
+  const { lose, output, stop } = await start(flags);
   expect(await lose()).toBe("76 Lost it (expired). The command was stopped.");
-  expect([stop.mock.calls, vi.mocked(hold.setGrace).mock.calls.flat(), output.err.mock.calls.length]).toEqual(
-    [[[stopMs]], grace, warnings],
-  );
+  expect([stop.mock.calls, output.err.mock.calls.length]).toEqual([[[stopMs]], warnings]);
+});
+
+test("a suspension is reported with its cause", async () => {
+  const loss = new AbortController();
+  const { result } = await start({}, ["job"], loss);
+  loss.abort(new LostError("/lock", "suspended", "no write was confirmed"));
+  expect(await result).toBe("76 Lost it (suspended: no write was confirmed). The command was stopped.");
 });
 
 test("the command of a nested lock gets the inner fencing token", async () => {
