@@ -178,7 +178,7 @@ export abstract class ZnodeMethods extends SessionMethods {
   }
 
   /**
-   * Like {@link updateText}, for JSON. Integers beyond 2^53 lose precision, as with `JSON.parse`.
+   * Like {@link updateText}, for JSON. The parts that `update` leaves unchanged keep their stored form.
    * @example
    * ```ts
    * await zk.updateJson<number>("/visits", (count) => count + 1, { initial: 0 });

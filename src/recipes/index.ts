@@ -86,7 +86,7 @@ export { MissedRunError } from "./scheduling/missed-run-error.ts";
 export type { CronTask } from "./scheduling/random-delay.ts";
 export { type RunResult, ScheduledJob, type ScheduledJobOptions } from "./scheduling/scheduled-job.ts";
 export type { Layout } from "./shared/argument-schemas.ts";
-export { jsonCodec, textCodec, type ValueCodec } from "./shared/codecs.ts";
+export { bigintJsonCodec, jsonCodec, textCodec, type ValueCodec } from "./shared/codecs.ts";
 export type { WaitOptions } from "./shared/deadline.ts";
 export type { ErrorListener, ErrorOptions, ReportOptions, WarningListener } from "./shared/report.ts";
 export type { ValueOptions } from "./shared/value-format.ts";

@@ -1,5 +1,6 @@
 import { aFunction, string } from "../../base/arguments/index.ts";
-import { decodeJson, decodeJsonExactly, decodeText, encodeJson, validate } from "../../base/values/codecs.ts";
+import { decodeJson, decodeText, decodeVerbatim, encodeJson, validate } from "../../base/values/codecs.ts";
+import { updateValue } from "../../base/values/value-update.ts";
 import { ANY_VERSION } from "../../protocol/any-version.ts";
 import { znodePath } from "../../protocol/argument-schemas.ts";
 import { OpCode } from "../../protocol/opcode.ts";
@@ -106,10 +107,17 @@ export async function updateJson<T>(
   checkUpdate("updateJson", path, update);
   const next: CompareAndSet<T>["next"] = async (data) => {
     const isInitial = initial !== undefined && (data?.length ?? 0) === 0;
-    const stored: unknown = isInitial ? JSON.parse(initial) : decodeJsonExactly(path, data ?? null);
-    const text = encodeJson(await update(await validate(path, stored, schema)), "updateJson");
-    // Validating the stored form ensures that the next read accepts it.
-    return { value: await validate(path, JSON.parse(text), schema), text };
+    const json = isInitial ? dataBytes(initial) : (data ?? null);
+    const { value, data: text } = await updateValue({
+      path,
+      current: await validate(path, decodeJson(path, json), schema),
+      stored: decodeVerbatim(path, json),
+      hasSchema: schema !== undefined,
+      change: update,
+      encode: (merged) => encodeJson(merged, "updateJson"),
+      decode: (merged) => validate(path, JSON.parse(merged), schema),
+    });
+    return { value, text };
   };
   const mayCreate = initial !== undefined;
   return await compareAndSet(context, { ...limits, method: "updateJson", path, mayCreate, next });

@@ -37,6 +37,8 @@ export class JobSource<T> {
   readonly #path: string;
   readonly #format: ValueFormat<T>;
   readonly #onInvalid: InvalidJobPolicy;
+  /** Plain JSON is rarely left to others, only for a long integer, so such a worker locks a job before it reads it. */
+  readonly #expectsInvalid: boolean;
   readonly #hold: HoldOptions;
   readonly #invalid: InvalidItems;
   readonly #index: JobIndex;
@@ -59,7 +61,8 @@ export class JobSource<T> {
     this.#client = client;
     this.#path = path;
     this.#format = new ValueFormat(options);
-    this.#onInvalid = (options.schema ?? options.codec) === undefined ? "dead" : onInvalid;
+    this.#onInvalid = onInvalid;
+    this.#expectsInvalid = (options.schema ?? options.codec) !== undefined && onInvalid !== "dead";
     this.#invalid = new InvalidItems("a job is left to other workers", options);
     this.#index = new JobIndex(client, path, this.#changed.notify);
   }
@@ -114,7 +117,7 @@ export class JobSource<T> {
     return async (name, wasSkipped) => {
       const locking = {
         ...paths,
-        decodesFirst: this.#onInvalid !== "dead" || wasSkipped,
+        decodesFirst: this.#expectsInvalid || wasSkipped,
         decode: this.#decode,
         readsAhead: readsAhead(),
         hold: this.#hold,

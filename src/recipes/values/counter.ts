@@ -1,5 +1,6 @@
 import { checkNoSurplus, type OptionsOf, oneOf, options } from "../../base/arguments/index.ts";
-import { type Client, MisuseError } from "../../client/index.ts";
+import { isRounded } from "../../base/values/json-text.ts";
+import { type Client, InvalidDataError, MisuseError } from "../../client/index.ts";
 import { checkClientAndPath, number } from "../shared/argument-schemas.ts";
 import type { ValueCodec } from "../shared/codecs.ts";
 import { WAIT, type WaitOptions } from "../shared/deadline.ts";
@@ -37,6 +38,8 @@ const DECIMAL: ValueCodec<number> = {
       throw new MisuseError(
         `${JSON.stringify(text)} is not a decimal counter: was it written with the other layout?`,
       );
+    if (/^\s*[+-]?\d+\s*$/.test(text) && isRounded(text.replace(/[\s+]/g, "")))
+      throw new InvalidDataError(`the counter ${text} would be rounded: read it with getText`, "");
     return value;
   },
 };
@@ -68,7 +71,9 @@ export const INT64: ValueCodec<bigint> = {
 function sumOf(value: number, step: number): number {
   const sum = value + step;
   const areIntegers = Number.isInteger(value) && Number.isInteger(step);
-  if (Number.isFinite(sum) && (!areIntegers || BigInt(sum) === BigInt(value) + BigInt(step))) return sum;
+  // The stored text has only the digits that identify a number, so from 2^53 on it can be another integer than the sum.
+  const isExact = (exact: bigint): boolean => BigInt(sum) === exact && !isRounded(String(exact));
+  if (Number.isFinite(sum) && (!areIntegers || isExact(BigInt(value) + BigInt(step)))) return sum;
   throw new MisuseError(`the counter cannot hold ${value} + ${step} exactly: use AtomicLong beyond 2^53`);
 }
 

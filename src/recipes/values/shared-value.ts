@@ -1,10 +1,11 @@
 import { aFunction, bytes, checkNoSurplus, type Schema, string } from "../../base/arguments/index.ts";
 import { queueMicrotask } from "../../base/real-time.ts";
+import type { Updated } from "../../base/values/value-update.ts";
 import { type Client, type Data, type GetResult, MisuseError, type Stat } from "../../client/index.ts";
 import { version, znodeData } from "../../protocol/argument-schemas.ts";
 import { ignoreCode, isCode } from "../../protocol/is-code.ts";
 import { checkClientAndPath, ownData } from "../shared/argument-schemas.ts";
-import type { ValueCodec } from "../shared/codecs.ts";
+import { isJsonCodec, type ValueCodec } from "../shared/codecs.ts";
 import { retryConflicts } from "../shared/conflicts.ts";
 import { Deadline, startDeadline, type WaitOptions } from "../shared/deadline.ts";
 import { followPath } from "../shared/followed-path.ts";
@@ -52,7 +53,7 @@ export class SharedValue<T = Uint8Array, Input = Uninferred<T>> implements Async
   readonly path: string;
   readonly #client: Client;
   readonly #codec: ValueCodec<T>;
-  /** Set instead of the codec if the constructor was given options. */
+  /** Set instead of the codec if the constructor was given options or a JSON codec. */
   readonly #format: ValueFormat<T> | undefined;
   readonly #errors: ErrorOptions = {};
   readonly #initial: T;
@@ -84,7 +85,10 @@ export class SharedValue<T = Uint8Array, Input = Uninferred<T>> implements Async
       const provided = VALUES.validate(codec, "SharedValue");
       this.#format = new ValueFormat(provided);
       this.#errors = provided;
-    } else aCodec.check(codec, "SharedValue", "codec");
+    } else {
+      aCodec.check(codec, "SharedValue", "codec");
+      if (isJsonCodec(codec as ValueCodec<T>)) this.#format = new ValueFormat({ codec });
+    }
     if ((codec as unknown) === RAW) znodeData.check(initial, "SharedValue", "initial");
     this.path = path;
     this.#client = client;
@@ -122,12 +126,12 @@ export class SharedValue<T = Uint8Array, Input = Uninferred<T>> implements Async
     const data = this.#encoded(value);
     if (data instanceof Promise) await deadline.until(data);
     const own = (this.#codec as unknown) === RAW ? (ownData(value as Data) as Input) : value;
-    return (await this.#update(() => own, deadline)).after;
+    return (await this.#update(() => this.#replacement(own), deadline)).after;
   }
 
   /**
    * Replaces the value with `change(value)` and resolves with the old and new values. If another client writes first,
-   * `change` is called again with the newer value.
+   * `change` is called again with the newer value. The parts that `change` leaves unchanged keep their stored form.
    * @throws ConnectionError with `outcome: "unknown"` if the reply was lost and the version has changed since
    */
   async update(
@@ -137,22 +141,46 @@ export class SharedValue<T = Uint8Array, Input = Uninferred<T>> implements Async
     checkNoSurplus("SharedValue.update", arguments, 2);
     aFunction.check(change, "SharedValue.update", "change");
     const deadline = startDeadline(`changing ${this.path}`, options, "SharedValue.update");
-    return this.#update(change, deadline);
-  }
-
-  async #update(
-    change: Change<T, Input>,
-    deadline: Deadline,
-  ): Promise<{ readonly before: Versioned<T>; readonly after: Versioned<T> }> {
-    return retryConflicts(this.#client, this.path, deadline, async (onRead) => {
-      const before = await this.#read(deadline);
-      onRead(before.version);
-      const value = change(before.value);
+    const checked = (current: T): unknown => {
+      const value = change(current);
       if (typeof (value as Partial<PromiseLike<T>> | null | undefined)?.then === "function")
         throw new MisuseError(
           `SharedValue ${this.path}: what \`change\` returns must be the value, not a Promise`,
         );
-      const [data, output] = await deadline.until(Promise.all([this.#encoded(value), this.#outputOf(value)]));
+      return value;
+    };
+    return this.#update((current, data) => this.#changed(current, data, checked), deadline);
+  }
+
+  async #changed(
+    current: T,
+    data: Uint8Array | null,
+    change: (current: T) => unknown,
+  ): Promise<Updated<T, Data>> {
+    const format = this.#format;
+    if (!format?.isLossy) return this.#replacement(change(current));
+    if (data?.length) return format.update(this.path, data, current, change);
+    // An empty znode stands for the initial value, unless it is the encoding of a value such as "".
+    const isInitial = data === null || (await this.#emptyValue(data).catch(() => {})) === undefined;
+    const initial = isInitial ? await this.#replacement(this.#initial).catch(() => {}) : undefined;
+    if (initial === undefined) return this.#replacement(change(current));
+    return format.update(this.path, initial.data as Uint8Array, current, change);
+  }
+
+  async #replacement(replacement: unknown): Promise<Updated<T, Data>> {
+    const [data, value] = await Promise.all([this.#encoded(replacement), this.#outputOf(replacement)]);
+    return { data, value };
+  }
+
+  async #update(
+    next: (current: T, data: Uint8Array | null) => Promise<Updated<T, Data>>,
+    deadline: Deadline,
+  ): Promise<{ readonly before: Versioned<T>; readonly after: Versioned<T> }> {
+    return retryConflicts(this.#client, this.path, deadline, async (onRead) => {
+      const found = await this.#load(deadline);
+      const before = await deadline.until(this.#decoded(found.data, found.stat));
+      onRead(before.version);
+      const { data, value: output } = await deadline.until(next(before.value, found.data));
       const stat = await this.#write(data, before.version, deadline);
       return typeof stat === "string"
         ? undefined

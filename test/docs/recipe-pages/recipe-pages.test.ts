@@ -88,6 +88,10 @@ describe("the example of each section", () => {
   const programs = SECTIONS.map(
     ({ heading, text }) => [heading.replaceAll(" ", "-"), text, heading] as const,
   );
+  const subsections = ["README", ...PAGES]
+    .flatMap((page) => readPage(page).split(/^(?=##+ )/m))
+    .filter((text) => text.startsWith("### ") && /^```js\nimport \{ connect \}/m.test(text))
+    .map((text) => [text.slice(4, text.indexOf("\n")).replaceAll(" ", "-"), text] as const);
   const examples = new Examples();
   let server: TestServer;
   let observer: Client;
@@ -95,12 +99,18 @@ describe("the example of each section", () => {
   beforeAll(async () => {
     server = await startTestServer();
     observer = await server.connect();
-    const sources = Object.fromEntries(programs.map(([name, text]) => [name, blockOf(text, "js")]));
+    const sources = Object.fromEntries(
+      [...programs, ...subsections].map(([name, text]) => [name, blockOf(text, "js")]),
+    );
     await examples.build(sources, server.connectString);
   });
   afterAll(async () => {
     await server.close();
     examples[Symbol.dispose]();
+  });
+
+  it.each(subsections)("%s: prints the documented output", async (name, text) => {
+    expect(await examples.run(name)).toBe(blockOf(text, ""));
   });
 
   it.each(programs)(

@@ -324,6 +324,7 @@ const RESULTS = [
 
 const FUNCTIONS: Readonly<Record<string, readonly Argument[]>> = {
   formatInstance: [{ ...provided(INSTANCE, { name: "web", address: "10.0.0.1", id: "1" }), takes: [] }],
+  bigintJsonCodec: [],
   jsonCodec: [],
   liveConfig: [
     one("client", undefined, "object"),

@@ -11,6 +11,7 @@ export const LOCAL_CALLS = {
   QueueWorker: ["on"],
   Hold: ["reenter"],
   jsonCodec: [],
+  bigintJsonCodec: [],
   partition: [],
   formatInstance: [],
   parseInstance: [],

@@ -1,0 +1,137 @@
+// The rule of every update: it writes what the program's function has changed, and all else keeps its stored form.
+import { isDeepStrictEqual } from "node:util";
+import { InvalidDataError } from "./invalid-data-error.ts";
+import { type Edit, merge, type Place, partAt } from "./value-merge.ts";
+import { type Shape, shapeOf } from "./value-shape.ts";
+
+/** One attempt to update a value, whose encoded form has the type `D`. */
+export interface ValueUpdate<T, D> {
+  readonly path: string;
+  /** The stored value without the schema, and with its numbers verbatim. It shares no object with `current`. */
+  readonly stored: unknown;
+  /** The stored value as the program reads it. */
+  readonly current: T;
+  readonly hasSchema: boolean;
+  readonly change: (current: T) => unknown;
+  readonly encode: (value: unknown) => D;
+  /** Reads encoded data as the program would, with the schema. */
+  readonly decode: (data: D) => T | Promise<T>;
+}
+
+/** The data to write, and the value that readers will get from it. */
+export interface Updated<T, D> {
+  readonly data: D;
+  readonly value: T;
+}
+
+interface Candidate<T, D> extends Updated<T, D> {
+  readonly read: Shape;
+}
+
+const WITHOUT_TRANSFORMS = "update the stored form, with a schema that has no transforms";
+const UNCLEAR =
+  "has stored contents that the function does not see, and it is unclear to which of the new elements they belong: " +
+  "change elements in place, and remove and add them in separate updates";
+
+/** @throws InvalidDataError if the result is invalid, or if there is no stored form that means what `change` returns */
+export async function updateValue<T, D>(update: ValueUpdate<T, D>): Promise<Updated<T, D>> {
+  if (update.hasSchema || !isDeepStrictEqual(update.stored, update.current)) {
+    // The function may modify its argument, so its contents are recorded first.
+    const attempt = new MergingUpdate(update);
+    return attempt.apply(shapeOf(await update.change(update.current)));
+  }
+  // The function sees all that is stored, so its result is written as it is.
+  const data = update.encode(await update.change(update.current));
+  return { data, value: await update.decode(data) };
+}
+
+class MergingUpdate<T, D> {
+  readonly #update: ValueUpdate<T, D>;
+  readonly #stored: Shape;
+  readonly #before: Shape;
+
+  constructor(update: ValueUpdate<T, D>) {
+    this.#update = update;
+    this.#stored = shapeOf(update.stored);
+    this.#before = shapeOf(update.current);
+  }
+
+  async apply(after: Shape): Promise<Updated<T, D>> {
+    const merged = merge(this.#stored, this.#before, after);
+    for (const place of merged.unclear) throw this.#refusal(place, UNCLEAR);
+    const first = this.#candidate(merged.value);
+    const minimal = await first.catch(() => undefined);
+    if (minimal?.read.print === after.print) return minimal;
+    // A default may depend on what has changed, or may be required once its parent is stored.
+    const defaults = Array.from({ length: merged.defaults }, (_, number) => number);
+    const full = defaults.length === 0 ? undefined : await this.#merged(after, new Set(defaults));
+    const needsDefaults = full !== undefined && (minimal === undefined || full.read.print === after.print);
+    const chosen = needsDefaults ? await this.#withNeededDefaults(after, full, defaults) : await first;
+    if (chosen.read.print !== after.print) await this.#check(merged.edits, after, chosen.read);
+    return chosen;
+  }
+
+  /** Leaves out every default that readers get anyway. */
+  async #withNeededDefaults(after: Shape, full: Candidate<T, D>, all: number[]): Promise<Candidate<T, D>> {
+    let [best, needed] = [full, new Set(all)];
+    const leaveOut = async (some: number[]): Promise<void> => {
+      const rest = new Set(needed);
+      for (const number of some) rest.delete(number);
+      const trial = await this.#merged(after, rest);
+      if (trial?.read.print === full.read.print) [best, needed] = [trial, rest];
+      else if (some.length > 1) {
+        await leaveOut(some.slice(0, some.length >> 1));
+        await leaveOut(some.slice(some.length >> 1));
+      }
+    };
+    await leaveOut(all);
+    return best;
+  }
+
+  /**
+   * Readers will get something else than the function has returned. That is right if the function has returned the
+   * schema's input, which is certain if its output is no valid input. It is harmless if a second pass changes nothing,
+   * as with `trim`.
+   */
+  async #check(edits: readonly Edit[], after: Shape, read: Shape): Promise<void> {
+    const again = (await this.#merged(read))?.read ?? read;
+    for (const edit of edits) {
+      const { place } = edit;
+      const result = partAt(read, place);
+      if (edit.after !== undefined && keepsChanging(edit.after, result, partAt(again, place)))
+        throw this.#refusal(place, `would be transformed by the schema a second time: ${WITHOUT_TRANSFORMS}`);
+      if (edit.wasStored || edit.before === undefined || result?.print !== edit.before.print) continue;
+      // The edit has no effect. That is right only for a default that the function has left out.
+      const unmerged = edit.after ? undefined : await this.#candidate(after.value).catch(() => undefined);
+      if (partAt(unmerged?.read, place) === undefined)
+        throw this.#refusal(
+          place,
+          `is computed by the schema, so its change would be lost: ${WITHOUT_TRANSFORMS}`,
+        );
+    }
+  }
+
+  /** Resolves with undefined if the result is invalid. */
+  #merged(after: Shape, defaults?: ReadonlySet<number>): Promise<Candidate<T, D> | undefined> {
+    return this.#candidate(merge(this.#stored, this.#before, after, defaults).value).catch(() => undefined);
+  }
+
+  async #candidate(stored: unknown): Promise<Candidate<T, D>> {
+    const data = this.#update.encode(stored);
+    const value = await this.#update.decode(data);
+    return { data, value, read: shapeOf(value) };
+  }
+
+  #refusal(place: Place, problem: string): InvalidDataError {
+    const part = place.length === 0 ? "the value" : `"${place.join(".")}"`;
+    return new InvalidDataError(`${part} ${problem}`, this.#update.path);
+  }
+}
+
+/** Whether any part of `written` is changed both by the first and by the second pass through the schema. */
+function keepsChanging(written: Shape, first: Shape | undefined, second: Shape | undefined): boolean {
+  if (first?.print === written.print || first?.print === second?.print) return false;
+  const parts = (first?.fields && written.fields) ?? (first?.elements && written.elements?.entries());
+  if (parts === undefined) return true;
+  return [...parts].some(([key, part]) => keepsChanging(part, partAt(first, [key]), partAt(second, [key])));
+}

@@ -1,0 +1,108 @@
+import { expect, test } from "vitest";
+import { z } from "zod";
+import { encodeJson, validate } from "../../../../src/base/values/codecs.ts";
+import { parseVerbatim } from "../../../../src/base/values/json-text.ts";
+import type { StandardSchema } from "../../../../src/base/values/standard-schema.ts";
+import { updateValue } from "../../../../src/base/values/value-update.ts";
+
+async function update<T>(json: string, schema: StandardSchema<T>, change: (value: T) => unknown) {
+  const decode = (text: string) => validate("/a", JSON.parse(text), schema);
+  const encode = (value: unknown) => encodeJson(value, "update");
+  const [stored, current] = [parseVerbatim(json), await decode(json)];
+  return (await updateValue({ path: "/a", stored, current, hasSchema: true, change, encode, decode })).data;
+}
+
+test("a field whose transform would apply twice cannot be changed", async () => {
+  const schema = z.object({ timeout: z.number().transform((seconds) => seconds * 1000) });
+  await expect(update('{"timeout":5}', schema, ({ timeout }) => ({ timeout: timeout * 2 }))).rejects.toThrow(
+    '"timeout" would be transformed by the schema a second time',
+  );
+  expect(await update('{"timeout":5}', schema, ({ timeout }) => ({ timeout: timeout / 1000 }))).toBe(
+    '{"timeout":5}',
+  );
+});
+
+test("a transformed field can be changed if the new value has only one meaning", async () => {
+  const schema = z.object({
+    name: z.string().trim(),
+    port: z.string().transform(Number),
+    at: z.coerce.date(),
+  });
+  const change = ({ at }: { at: Date }) => {
+    at.setTime(1000);
+    return { name: " b ", port: "2", at };
+  };
+  expect(await update('{"name":"a","port":"1","at":0}', schema, change)).toBe(
+    '{"name":" b ","port":"2","at":"1970-01-01T00:00:01.000Z"}',
+  );
+});
+
+test("a field that the schema computes is neither written nor changed in vain", async () => {
+  const schema = z
+    .object({ n: z.number(), old_name: z.number().optional() })
+    .transform(({ n, old_name }) => ({ n, newName: old_name }));
+  const json = '{"n":1,"old_name":1}';
+  expect(await update(json, schema, (value) => ({ ...value, n: 2 }))).toBe('{"n":2,"old_name":1}');
+  expect(await update(json, schema, ({ n }) => ({ n, old_name: 2 }))).toBe('{"n":1,"old_name":2}');
+  for (const newName of [2, undefined])
+    await expect(update(json, schema, ({ n }) => ({ n, newName }))).rejects.toThrow('"newName" is computed');
+});
+
+test("a default is written only if readers would otherwise get another value", async () => {
+  const schema = z.object({
+    optional: z.object({ a: z.number().default(1), b: z.number().default(1) }).prefault({}),
+    required: z.object({ a: z.number(), b: z.number() }).default({ a: 1, b: 1 }),
+  });
+  expect(await update("{}", schema, (value) => ({ ...value, optional: { a: 2, b: 1 } }))).toBe(
+    '{"optional":{"a":2}}',
+  );
+  expect(JSON.parse(await update("{}", schema, (value) => ({ ...value, required: { a: 2, b: 1 } })))).toEqual(
+    {
+      required: { a: 2, b: 1 },
+    },
+  );
+  expect(await update("{}", schema, () => ({}))).toBe("{}");
+});
+
+test("a new element may rely on a default that is transformed", async () => {
+  const milliseconds = z.number().transform((seconds) => seconds * 1000);
+  const schema = z.array(z.object({ id: z.string(), timeout: milliseconds.prefault(5) }));
+  expect(await update("[]", schema, () => [{ id: "a" }])).toBe('[{"id":"a"}]');
+  await expect(update("[]", schema, () => [{ id: "a", timeout: 5000 }])).rejects.toThrow("a second time");
+});
+
+test("a known field can be removed, and an invalid result is rejected", async () => {
+  const schema = z.object({ a: z.number().optional() });
+  expect(await update('{"a":1,"__proto__":2}', schema, () => ({}))).toBe('{"__proto__":2}');
+  await expect(update("{}", schema, () => ({ a: "1" }))).rejects.toThrow("does not match the schema");
+});
+
+test("unknown fields never pass to another element of an array", async () => {
+  const schema = z.array(z.object({ name: z.string(), isActive: z.boolean() }));
+  const replace = () => [{ name: "b", isActive: true }];
+  await expect(update('[{"name":"a","isActive":true,"role":"admin"}]', schema, replace)).rejects.toThrow(
+    "it is unclear to which of the new elements",
+  );
+  expect(await update('[{"name":"a","isActive":true}]', schema, replace)).toBe(JSON.stringify(replace()));
+});
+
+test("an array that the schema sorts or filters is not confused with the stored one", async () => {
+  const sorted = z.array(z.string()).transform((all) => all.toSorted());
+  expect(await update('["b","a"]', sorted, (all) => all.slice(1))).toBe('["b"]');
+  const records = z.array(z.object({ id: z.string() })).transform((all) => all.toReversed());
+  await expect(update('[{"id":"b","x":1},{"id":"a"}]', records, (all) => all.slice(1))).rejects.toThrow(
+    "transformed",
+  );
+  const filtered = z.array(z.string()).transform((all) => all.filter((each) => each !== "new"));
+  await expect(update('["new","a"]', filtered, (all) => [...all, "b"])).rejects.toThrow("does not see");
+});
+
+test("a change inside an object without a JSON form is refused, not ignored", async () => {
+  const schema = z.object({ tags: z.array(z.string()).transform((tags) => new Set(tags)) });
+  await expect(update('{"tags":[]}', schema, ({ tags }) => ({ tags: tags.add("a") }))).rejects.toThrow(
+    "is a Set",
+  );
+  expect(await update('{"tags":[]}', schema, ({ tags }) => ({ tags: [...tags, "a"] }))).toBe(
+    '{"tags":["a"]}',
+  );
+});
