@@ -17,7 +17,6 @@ export default async function configurationCentre({ servers, print }: ExampleCon
       schema: Settings,
       default: { database: "localhost", pool: 1 },
       cacheFile,
-      onInvalid: "reject",
       onError: () => print("  the shop reports an invalid value"),
     });
   await using config = await start();

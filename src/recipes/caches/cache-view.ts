@@ -5,7 +5,7 @@ import type { WaitOptions } from "../shared/deadline.ts";
 import { OPTIONAL_VALUES, ValueFormat, type ValueOptions } from "../shared/value-format.ts";
 import type { CacheEvent, NodeOf } from "./cached-node.ts";
 import { DECODE_WITH } from "./node-decoder.ts";
-import { TreeCache } from "./tree-cache.ts";
+import { SKIP_UNREADABLE, TreeCache } from "./tree-cache.ts";
 
 /** The base class of `NodeCache` and `ChildrenCache`. It wraps a {@link TreeCache} of limited depth. */
 export abstract class CacheView<T> implements AsyncDisposable {
@@ -23,8 +23,15 @@ export abstract class CacheView<T> implements AsyncDisposable {
     this.cache[DECODE_WITH](ValueFormat.ifGiven(provided), depth);
   }
 
+  /** @internal */
+  [SKIP_UNREADABLE](): this {
+    this.cache[SKIP_UNREADABLE]();
+    return this;
+  }
+
   /**
    * Starts the cache and resolves with it once the initial load is complete, or the cache is closed.
+   * @throws KeeperError NOAUTH if any of its znodes is unreadable
    * @throws MisuseError if the cache was already started
    */
   async start(options: WaitOptions = {}): Promise<this> {

@@ -17,6 +17,9 @@ import type { CachedNode, CacheEvent, NodeOf, TypedNode } from "./cached-node.ts
 import { DECODE_WITH, typedNode } from "./node-decoder.ts";
 import { REPAIR, RefreshQueue } from "./refresh-queue.ts";
 
+/** Names the method with which recipes that are built on a cache let it start without its unreadable znodes. */
+export const SKIP_UNREADABLE: unique symbol = Symbol("skip unreadable");
+
 const levels = typed<number>(
   "a number of levels from 0",
   (value) => value === Number.POSITIVE_INFINITY || (Number.isInteger(value) && (value as number) >= 0),
@@ -61,6 +64,7 @@ export class TreeCache<T = never> implements AsyncDisposable {
   readonly #errors: ErrorSink;
   /** How znodes are decoded, and from which level on. Undefined if the cache holds only bytes. */
   #decoding: { readonly format: Pick<ValueFormat<T>, "decode">; readonly fromDepth: number } | undefined;
+  #skipsUnreadable = false;
   readonly #lifecycle: Lifecycle;
   readonly #refreshes = new RefreshQueue((error) => this.#events.emit({ type: "failed", error }));
 
@@ -81,9 +85,16 @@ export class TreeCache<T = never> implements AsyncDisposable {
     this.#decoding = format && { format, fromDepth };
   }
 
+  /** @internal One unreadable member must not keep a whole group from starting. Call it before {@link start}. */
+  [SKIP_UNREADABLE](): this {
+    this.#skipsUnreadable = true;
+    return this;
+  }
+
   /**
    * Starts the cache and resolves with it once the initial load is complete, or the cache is closed. If it rejects, it
    * can be called again.
+   * @throws KeeperError NOAUTH if any znode of the subtree is unreadable
    * @throws MisuseError if the cache was already started
    */
   async start(options: WaitOptions = {}): Promise<this> {
@@ -93,7 +104,7 @@ export class TreeCache<T = never> implements AsyncDisposable {
     const load = async (limit: Deadline): Promise<void> => {
       // A start that rejected may have loaded znodes that have been deleted since.
       for (const path of this.#nodes.keys()) this.#forget(path);
-      await this.#walk(this.path, limit);
+      await this.#walk(this.path, limit, !this.#skipsUnreadable);
       isLoaded = true;
       this.#lifecycle.notify();
     };
@@ -177,13 +188,14 @@ export class TreeCache<T = never> implements AsyncDisposable {
 
   /**
    * Reads a znode and everything below it, level by level. A znode whose Stat shows no children is not listed, because
-   * the watch reports any that it gets later.
+   * the watch reports any that it gets later. Unless `needsAll` is set, an unreadable descendant is left for later.
    */
-  async #walk(path: string, deadline: Deadline): Promise<void> {
+  async #walk(path: string, deadline: Deadline, needsAll = false): Promise<void> {
     await this.#refresh(path, deadline);
     const top = this.#nodes.get(path);
     let unreadable = 0;
     const walkLater = (child: string, error: unknown): void => {
+      if (needsAll) throw error;
       // A program without a listener for `failed` would take the incomplete cache for the whole tree.
       if (unreadable++ === 0) this.#lifecycle.report(error);
       // No event marks the end of a denial, so the queue retries.

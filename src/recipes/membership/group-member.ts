@@ -4,6 +4,7 @@ import { znodeData } from "../../protocol/argument-schemas.ts";
 import { childOf } from "../../protocol/path.ts";
 import type { CacheEvent } from "../caches/cached-node.ts";
 import { ChildrenCache } from "../caches/children-cache.ts";
+import { SKIP_UNREADABLE } from "../caches/tree-cache.ts";
 import { checkClientAndPath, znodeName } from "../shared/argument-schemas.ts";
 import { startDeadline, WAIT, type WaitOptions } from "../shared/deadline.ts";
 import { OPEN, RESET } from "../shared/lifecycle.ts";
@@ -57,7 +58,7 @@ export class GroupMember implements AsyncDisposable {
       onError,
       onWarning,
     });
-    this.#cache = new ChildrenCache(client, path, { onError });
+    this.#cache = new ChildrenCache(client, path, { onError })[SKIP_UNREADABLE]();
   }
 
   /** Joins the group. Resolves once this process is a member and has loaded the member list. */

@@ -2,7 +2,7 @@ import { type KeeperError, op } from "../../client/index.ts";
 import { isCode } from "../../protocol/is-code.ts";
 import { childOf, nameOf, parentOf } from "../../protocol/path.ts";
 import type { CachedNode } from "../caches/cached-node.ts";
-import { TreeCache } from "../caches/tree-cache.ts";
+import { SKIP_UNREADABLE, TreeCache } from "../caches/tree-cache.ts";
 import { Hold } from "../holds/hold.ts";
 import type { Deadline } from "../shared/deadline.ts";
 import type { OwnedZnode } from "../shared/deletion.ts";
@@ -57,7 +57,7 @@ export class Planner {
   /** Resolves when the election is lost. The caller deletes the candidate's znode. */
   async run(deadline: Deadline): Promise<void> {
     const { client, paths, lifecycle } = this.#context;
-    const cache = new TreeCache(client, paths.workers, { depth: 2 });
+    const cache = new TreeCache(client, paths.workers, { depth: 2 })[SKIP_UNREADABLE]();
     this.#hold.signal.addEventListener("abort", this.#wakeup.notify);
     cache.on((event) => {
       if (event.type === "failed") lifecycle.report(event.error);

@@ -25,21 +25,24 @@ scenario("a group reports once that its list of members is incomplete", async (a
 
 for (const siblings of [1, 1000])
   scenario(
-    `a cache reports an unreadable znode beside ${siblings} others, and loads it once it may`,
+    `a running cache reports an unreadable znode beside ${siblings} others, and a new one does not start`,
     async (a, b) => {
+      const cache = await new a.recipes.TreeCache(a.zk, P, { onError: a.onError }).start();
+      await offline(a, 500);
       await b.zk.createAll(`${P}/private/child`);
       await Promise.all(Array.from({ length: siblings }, (_, n) => b.zk.create(`${P}/${n}`)));
       await b.zk.setAcl(`${P}/private`, UNREADABLE);
-      const cache = new a.recipes.TreeCache(a.zk, P, { onError: a.onError });
       const errors: unknown[] = [];
       cache.on((event) => event.type === "failed" && errors.push(event.error));
-      await cache.start();
+      const late = new b.recipes.TreeCache(b.zk, P);
+      await expect(late.start()).rejects.toMatchObject({ code: "NOAUTH", path: `${P}/private` });
       await a.sleep(5000);
       expect(cache.children()).toHaveLength(siblings);
       expect(errors).toMatchObject([{ code: "NOAUTH" }]);
       await b.zk.setAcl(`${P}/private`, OPEN_ACL);
       await a.sleep(5000);
       expect(cache.children(`${P}/private`)).toEqual(["child"]);
+      expect((await late.start()).size).toBe(cache.size);
     },
   );
 
@@ -74,8 +77,10 @@ scenario(
   async (a, b) => {
     const paths = Array.from({ length: 20 }, (_, n) => `${P}/${n}`);
     for (const path of paths) await b.zk.createAll(path);
-    await b.zk.create(`${P}/private`, { acl: UNREADABLE });
     const cache = await new a.recipes.ChildrenCache(a.zk, P, { onError: a.onError }).start();
+    await offline(a, 100);
+    await b.zk.create(`${P}/private`, { acl: UNREADABLE });
+    await a.zk.when("connected");
     const writeFor = async (forMs: number): Promise<void> => {
       for (let ms = 0; ms < forMs; ms += 20)
         await Promise.all([a.sleep(20), ...paths.map((path) => b.zk.set(path, "busy"))]);

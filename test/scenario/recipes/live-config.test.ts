@@ -31,9 +31,9 @@ afterEach(() => Promise.all([server.close(), rm(directory, { recursive: true })]
 it("a start after a typo uses the file, or the default, or fails", async () => {
   await zk.set("/c", TYPO);
   const error = { message: expect.stringContaining("the data is not JSON") };
-  expect(await start()).toMatchObject({ value: "default", source: "default", error });
-  await expect(start({ onInvalid: "reject" })).rejects.toMatchObject(error);
-  const config = await start({ cacheFile, onInvalid: "reject" });
+  expect(await start({ onInvalid: "default" })).toMatchObject({ value: "default", source: "default", error });
+  await expect(start()).rejects.toMatchObject(error);
+  const config = await start({ cacheFile });
   expect(config).toMatchObject({ value: "stored", source: "file", error });
   await zk.putJson("/c", "stored");
   await config.settled();

@@ -69,11 +69,12 @@ scenario("a second start forgets what a rejected one has loaded", async (a, b) =
 scenario(
   "a branch that stays denied does not keep a cache from loading the others with their descendants",
   async (a, b) => {
+    const cache = await new a.recipes.TreeCache(a.zk, P).start();
+    await offline(a, 500);
     for (const name of "abcd") await b.zk.createAll(`${P}/${name}/1/x`);
     for (const name of "abc") await b.zk.setAcl(`${P}/${name}`, DENIED);
     beforeCall(a.zk, "getMany", `${P}/d`, () => b.zk.deleteAll(`${P}/d`));
-    const cache = await new a.recipes.TreeCache(a.zk, P).start();
-    await a.sleep(1000);
+    await a.sleep(3000);
     for (const name of "bc") await b.zk.setAcl(`${P}/${name}`, OPEN_ACL);
     await a.sleep(10_000);
     expect([..."abc"].map((name) => cache.children(`${P}/${name}/1`))).toEqual([[], ["x"], ["x"]]);

@@ -7,10 +7,11 @@ import { hasSettled } from "../../../support/held-calls.ts";
 import { advance, valueOrError } from "../../../support/recipes/instant-server.ts";
 import { atOnce, observedServer } from "../../../support/recipes/instant-steps.ts";
 
-test.each([0, false, "", null])("the default %j replaces an invalid value", async (value) => {
+test.each([0, false, "", null])("the default %j replaces an invalid value only on request", async (value) => {
   const { zk } = await observedServer();
   await zk.create("/c", { data: "{" });
-  expect(await liveConfig(zk, "/c", { default: value, onError() {} })).toMatchObject({
+  await expect(liveConfig(zk, "/c", { default: value })).rejects.toThrow("the data is not JSON");
+  expect(await liveConfig(zk, "/c", { default: value, onInvalid: "default", onError() {} })).toMatchObject({
     value,
     source: "default",
     error: { path: "/c" },

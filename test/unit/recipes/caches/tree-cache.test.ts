@@ -3,7 +3,7 @@ import { AbortedError } from "../../../../src/client/errors.ts";
 import { ChildrenCache } from "../../../../src/recipes/caches/children-cache.ts";
 import { typedNode } from "../../../../src/recipes/caches/node-decoder.ts";
 import { RefreshQueue } from "../../../../src/recipes/caches/refresh-queue.ts";
-import { TreeCache } from "../../../../src/recipes/caches/tree-cache.ts";
+import { SKIP_UNREADABLE, TreeCache } from "../../../../src/recipes/caches/tree-cache.ts";
 import { jsonCodec } from "../../../../src/recipes/shared/codecs.ts";
 import { Deadline } from "../../../../src/recipes/shared/deadline.ts";
 import { beforeCall } from "../../../support/clients/before-call.ts";
@@ -85,7 +85,7 @@ test("a change of a znode that was unreadable does not cancel the load of its ch
   const setPerms = (perms: number) =>
     other.setAcl("/c/a", [{ perms, id: { scheme: "world", id: "anyone" } }]);
   await setPerms(30);
-  await cache.start();
+  await cache[SKIP_UNREADABLE]().start();
   await advance();
   await setPerms(31);
   await zk.set("/c/a", "changed");
