@@ -1,7 +1,7 @@
 import querystring from "node:querystring";
 import { childOf, nameOf, parentOf, validatePath } from "../protocol/path.ts";
 import type { DubboCategory } from "../recipes/discovery/dubbo-registry.ts";
-import { parseInstance, type ServiceInstance } from "../recipes/discovery/service-instance.ts";
+import { parseLeniently, type ServiceInstance } from "../recipes/discovery/service-instance.ts";
 import { isUpForSpring } from "../recipes/discovery/spring-status.ts";
 import { textOf } from "../recipes/shared/znode-path.ts";
 import { APPLICATION_LIMITS } from "./limits.ts";
@@ -175,7 +175,7 @@ function instanceOf(data: Uint8Array | undefined): ServiceInstance | undefined {
   // The parser needs only a name and an id, which much other JSON has too.
   const { serviceType, name, id } = fieldsOf<ServiceInstance>(data);
   return [serviceType, name, id].every((field) => typeof field === "string")
-    ? parseInstance(textOf(data!))
+    ? parseLeniently(textOf(data!))
     : undefined;
 }
 

@@ -3,6 +3,7 @@ import { queueMicrotask } from "../../base/real-time.ts";
 import type { Client } from "../../client/index.ts";
 import { childOf } from "../../protocol/path.ts";
 import { ChildrenCache } from "../caches/children-cache.ts";
+import { SKIP_UNREADABLE } from "../caches/tree-cache.ts";
 import { PersistentNode } from "../membership/persistent-node.ts";
 import { checkClientAndPath, znodeName } from "../shared/argument-schemas.ts";
 import { Deadline, WAIT, type WaitOptions } from "../shared/deadline.ts";
@@ -71,7 +72,9 @@ export class DubboRegistry {
     const provided = WAIT.validate(options, "DubboRegistry.follow");
     aFunction.check(listener, "DubboRegistry.follow", "listener");
     const directory = this.#directory("DubboRegistry.follow", service, kind);
-    const cache = new ChildrenCache(this.#client, directory, { onError: this.#options.onError });
+    const cache = new ChildrenCache(this.#client, directory, { onError: this.#options.onError })[
+      SKIP_UNREADABLE
+    ]();
     const urls = (): string[] => cache.names().map(urlOf);
     await cache.start(provided);
     const notify = (): void => listener(urls());
@@ -85,14 +88,16 @@ export class DubboRegistry {
     // A name such as "group/com.example.Orders" spans several znodes.
     for (const name of service.split("/")) znodeName.check(name, call, "service");
     category.check(kind, call, "category");
-    return childOf(childOf(this.#root, service), kind);
+    // Dubbo encodes the name, in which a nested interface has a "$". A name that is already encoded stays as it is.
+    return childOf(childOf(this.#root, service.replaceAll("$", "%24")), kind);
   }
 }
 
 /** Decodes a znode name. A malformed name is returned unchanged, so one foreign znode cannot break the whole list. */
 function urlOf(name: string): string {
   try {
-    return decodeURIComponent(name);
+    // Java's URLEncoder writes a space as "+".
+    return decodeURIComponent(name.replaceAll("+", " "));
   } catch {
     return name;
   }

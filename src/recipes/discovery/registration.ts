@@ -1,7 +1,9 @@
 import { checkNoSurplus } from "../../base/arguments/index.ts";
+import { CHANGE_DATA } from "../membership/persistent-node.ts";
 import { startDeadline, type WaitOptions } from "../shared/deadline.ts";
 import type { InstanceNode } from "./instance-node.ts";
 import { CHANGES, type ServiceChanges, type ServiceInstance } from "./service-instance.ts";
+import { withUpdate } from "./stored-instance.ts";
 
 /** Returns the JSON of an instance. */
 export type InstanceWriter<T> = (instance: ServiceInstance<T>) => string | Promise<string>;
@@ -11,6 +13,8 @@ const FIXED = ["name", "id", "serviceType"] as const;
 /** One instance that this process has registered. */
 export class Registration<T = unknown> implements AsyncDisposable {
   #instance: ServiceInstance<T>;
+  /** The JSON of `#instance`. The znode may differ from it by the edits of an operator. */
+  #json: string;
   readonly #write: InstanceWriter<T>;
   readonly #znode: InstanceNode;
   readonly #unregister: () => Promise<void>;
@@ -19,22 +23,27 @@ export class Registration<T = unknown> implements AsyncDisposable {
   /** @internal */
   constructor(
     instance: ServiceInstance<T>,
+    json: string,
     znode: InstanceNode,
     write: InstanceWriter<T>,
     unregister: () => Promise<void>,
   ) {
     this.#write = write;
     this.#instance = instance;
+    this.#json = json;
     this.#znode = znode;
     this.#unregister = unregister;
   }
 
-  /** The current description of the instance. */
+  /** The description of the instance, as this process has registered and updated it. */
   get instance(): ServiceInstance<T> {
     return this.#pending.size === 0 ? this.#instance : Object.assign({}, this.#instance, ...this.#pending);
   }
 
-  /** Updates fields of the instance. Its name, id and type cannot be changed. */
+  /**
+   * Updates fields of the instance. The others keep their stored values, such as an operator's `enabled: false`. Its
+   * name, id and type cannot be changed.
+   */
   async update(changes: ServiceChanges<T>, options: WaitOptions = {}): Promise<void> {
     checkNoSurplus("Registration.update", arguments, 2);
     const before = this.#instance;
@@ -51,8 +60,12 @@ export class Registration<T = unknown> implements AsyncDisposable {
     const fields = Object.fromEntries(defined);
     const write = async (): Promise<void> => {
       const after = { ...this.#instance, ...fields };
-      await node.setData(await deadline.until(Promise.resolve(this.#write(after))), deadline.options);
+      const json = await deadline.until(Promise.resolve(this.#write(after)));
+      // A copy has every field, so only its differences are meant.
+      const update = { before: this.#json, after: json, named: isCopy ? [] : Object.keys(fields) };
+      await node[CHANGE_DATA]((stored) => withUpdate(stored, update), deadline);
       this.#instance = after;
+      this.#json = json;
     };
     this.#pending.add(fields);
     try {

@@ -11,8 +11,11 @@ import {
   string,
   typed,
 } from "../../base/arguments/index.ts";
+import { decodeJson, encodeJson } from "../../base/values/codecs.ts";
+import { splitMembers } from "../../base/values/json-text.ts";
 import { MisuseError } from "../../client/index.ts";
 import { validatePath } from "../../protocol/path.ts";
+import { utf8 } from "../shared/znode-path.ts";
 
 /**
  * The lifetime of a registration. A `DYNAMIC` instance disappears with its session, while `STATIC` and `PERMANENT` ones
@@ -127,15 +130,32 @@ export function formatInstance(instance: ServiceInstance): string {
     uriSpec,
     ...(enabled ? {} : { enabled }),
   };
-  return JSON.stringify(fields);
+  return encodeJson(fields, "formatInstance");
 }
 
 /**
  * Parses an instance from Curator's JSON. Missing fields get their defaults, and unknown fields are dropped.
  * @throws MisuseError if the text is not JSON, or lacks `name` or `id`
+ * @throws InvalidDataError if an integer would be rounded
  */
 export function parseInstance(text: string): ServiceInstance {
   string.check(text, "parseInstance", "text");
+  const instance = parseLeniently(text);
+  return { ...instance, payload: decodeJson("", payloadIn("", text)) };
+}
+
+/**
+ * Returns the payload's own text, from the JSON of an instance. @internal
+ * @throws InvalidDataError if the time of registration would be rounded
+ */
+export function payloadIn(path: string, text: string): Uint8Array {
+  const members = splitMembers(text);
+  decodeJson(path, utf8(members.get("registrationTimeUTC") ?? "0"));
+  return utf8(members.get("payload") ?? "null");
+}
+
+/** Like {@link parseInstance}, for callers that do not use the numbers in the payload, which may be rounded. @internal */
+export function parseLeniently(text: string): ServiceInstance {
   let fields: Partial<ServiceInstance>;
   try {
     fields = JSON.parse(text) as Partial<ServiceInstance>;

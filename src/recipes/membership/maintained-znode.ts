@@ -1,11 +1,13 @@
-import type { CallOptions, Client, Data, Stat, Zxid } from "../../client/index.ts";
+import type { CallOptions, Client, Data, GetResult, Stat, Zxid } from "../../client/index.ts";
+import { ignoreCode } from "../../protocol/is-code.ts";
 import type { Deadline } from "../shared/deadline.ts";
 import type { Lifecycle } from "../shared/lifecycle.ts";
 import { isEnded, isSession, isSessionExpired } from "../shared/retry.ts";
 import { Wakeup } from "../shared/wakeup.ts";
 import { type KnownZnode, writeTo } from "../shared/writes.ts";
 import { type MaintainedZnodeOptions, PathOwner, type ZnodeUser } from "./path-owner.ts";
-import { WantedData } from "./wanted-data.ts";
+import { type DataChange, type EditFollower, WantedData } from "./wanted-data.ts";
+import { znodeError } from "./znode-error.ts";
 
 /**
  * Does the background work of one `PersistentNode`. Several such objects of a client can maintain the same path, so
@@ -24,6 +26,11 @@ export class MaintainedZnode implements ZnodeUser {
   isIrreversible = false;
   firstForeignZxid: Zxid | undefined;
   reportedZxid: Zxid | undefined;
+  createdZxid: Zxid | undefined;
+  /** Set if the edits of other clients are to survive this handle's updates, and a recreation of the znode. */
+  follower: EditFollower | undefined;
+  /** The latest state of the znode that `data` takes into account. */
+  #seen: Stat | undefined;
   readonly #client: Client;
   readonly #path: string;
   /** The latest run. Its signal is aborted as soon as it is told to stop, and it leaves its owner a little later. */
@@ -58,11 +65,32 @@ export class MaintainedZnode implements ZnodeUser {
   }
 
   get outlastsClose(): boolean {
+    return this.#isLeft || (!this.takesOver && this.#run?.owner.isAdopted === true);
+  }
+
+  get #isLeft(): boolean {
     return this.options.mode === "persistent" && this.options.onClose === "leave";
   }
 
+  get takesOver(): boolean {
+    const { mode, onClose, onForeign } = this.options;
+    return mode === "ephemeral" || onClose !== undefined || onForeign === "replace";
+  }
+
   get replacesData(): boolean {
-    return this.options.hasData && !(this.isDataInitial && this.outlastsClose);
+    return this.options.hasData && !(this.isDataInitial && this.#isLeft);
+  }
+
+  hasMissed({ czxid, version }: Stat): boolean {
+    if (this.follower === undefined) return false;
+    if (this.#seen?.czxid === czxid) return version > this.#seen.version;
+    return version > 0 || (this.options.mode === "persistent" && czxid !== this.createdZxid);
+  }
+
+  follow({ data, stat }: GetResult): void {
+    if (!this.hasMissed(stat)) return;
+    this.#seen = stat;
+    this.data.follow(data, this.follower!);
   }
 
   /** The znode, while it is known to exist and this handle either maintains it or has left it in place. */
@@ -126,7 +154,7 @@ export class MaintainedZnode implements ZnodeUser {
    * Writes new data. A rejected update may still have reached the znode. For an ephemeral znode, the run is then woken
    * to restore the previous data. A persistent znode is not restored, because other processes may write to it.
    */
-  async setData(data: Data, deadline: Deadline): Promise<void> {
+  async setData(data: Data | DataChange, deadline: Deadline): Promise<void> {
     try {
       await this.data.update(data, (newest) => this.#write(newest, deadline));
       if (this.options.mode === "persistent") this.data.rejected = [];
@@ -138,7 +166,10 @@ export class MaintainedZnode implements ZnodeUser {
 
   /** Waits until the znode exists, and writes the newest data. If the znode is gone, it waits for the next one. */
   async #write(newest: () => Data, deadline: Deadline): Promise<void> {
-    const send = (options: CallOptions) => this.#client.set(this.#path, newest(), options);
+    const send = (options: CallOptions) =>
+      this.follower === undefined
+        ? this.#client.set(this.#path, newest(), options)
+        : this.#setAfterEdits(newest, options, deadline);
     for (;;) {
       const znode = this.#znode ?? (await this.lifecycle.waitForWork(() => this.#znode, deadline));
       const { owner } = this.#run!;
@@ -146,6 +177,24 @@ export class MaintainedZnode implements ZnodeUser {
       if ((await writeTo(this.#client, znode, { isCurrent }, deadline, send)) === "written") return;
       owner.forget(znode);
       this.wakeup.notify();
+    }
+  }
+
+  /** Writes on the condition that no edit has come since the last one that `newest` includes. */
+  async #setAfterEdits(newest: () => Data, options: CallOptions, deadline: Deadline): Promise<void> {
+    const { owner } = this.#run!;
+    const czxid = owner.znode?.stat.czxid;
+    let version = this.#seen !== undefined && this.#seen.czxid === czxid ? this.#seen.version : 0;
+    for (;;) {
+      const stat = await this.#client
+        .set(this.#path, newest(), { ...options, version, retry: false })
+        .catch(ignoreCode("BADVERSION"));
+      if (stat !== undefined) return void (this.#seen = stat);
+      const found = await this.#client.get(this.#path, { ...options, retry: false });
+      if (found.stat.czxid !== czxid) throw znodeError("NONODE", this.#path);
+      owner.passOn(this, found);
+      version = found.stat.version;
+      deadline.check();
     }
   }
 

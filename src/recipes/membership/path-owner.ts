@@ -3,6 +3,7 @@ import {
   type ACL,
   type Client,
   type Data,
+  type GetResult,
   MisuseError,
   op,
   type Stat,
@@ -15,11 +16,12 @@ import { deleteZnode } from "../shared/deletion.ts";
 import type { Lifecycle } from "../shared/lifecycle.ts";
 import { PathMap } from "../shared/path-map.ts";
 import { sharedIdentityError, twinError } from "../shared/report.ts";
-import { outcomeOf, retryAcrossSessions } from "../shared/retry.ts";
+import { isSession, outcomeOf, retryAcrossSessions } from "../shared/retry.ts";
 import type { Wakeup } from "../shared/wakeup.ts";
 import type { KnownZnode } from "../shared/writes.ts";
-import { readStat } from "../shared/znode-calls.ts";
+import { readIfExists, readStat } from "../shared/znode-calls.ts";
 import { includesData, type WantedData } from "./wanted-data.ts";
+import { znodeError } from "./znode-error.ts";
 
 export interface MaintainedZnodeOptions {
   readonly mode: "ephemeral" | "persistent";
@@ -28,7 +30,7 @@ export interface MaintainedZnodeOptions {
   readonly hasData: boolean;
   readonly acl: readonly ACL[] | undefined;
   readonly onForeign: "wait" | "replace";
-  readonly onClose: "delete" | "leave";
+  readonly onClose: "delete" | "leave" | undefined;
 }
 
 /**
@@ -43,6 +45,8 @@ export interface ZnodeUser {
   readonly isRunning: boolean;
   /** Whether the znode is persistent, and stays when this user is closed. */
   readonly outlastsClose: boolean;
+  /** Whether the options say what happens to an existing znode. If not, it is neither overwritten nor deleted. */
+  readonly takesOver: boolean;
   /** Whether this user's data is written to a znode that exists already. */
   readonly replacesData: boolean;
   /**
@@ -61,6 +65,12 @@ export interface ZnodeUser {
   firstForeignZxid: Zxid | undefined;
   /** The czxid of the last znode that was reported to `onWarning`, so that each is reported once. */
   reportedZxid: Zxid | undefined;
+  /** The czxid of the last znode that was created while this user was running, in this run or an earlier one. */
+  createdZxid: Zxid | undefined;
+  /** Whether this user follows the edits of other clients, and has not seen the data of this Stat. */
+  hasMissed(stat: Stat): boolean;
+  /** Takes over the edits in data that has just been read. */
+  follow(found: GetResult): void;
   /** Whether this user wants an ephemeral znode, and this one does not belong to the client's current session. */
   isForeign(stat: Stat): boolean;
 }
@@ -81,6 +91,9 @@ const NEXT: Readonly<Record<OwnerState, readonly OwnerState[]>> = {
   present: ["absent", "unconfirmed"],
   unconfirmed: ["absent", "foreign", "present"],
 };
+
+const OTHER_DATA =
+  'it has other data, and this node has not created it: pass onClose: "delete" to take it over, or "leave" to keep it';
 
 type Mode = MaintainedZnodeOptions["mode"];
 
@@ -108,6 +121,8 @@ export class PathOwner {
   #last: KnownZnode | undefined;
   /** The data of a create that may have been applied. It is kept until the znode has been read. */
   #created: { readonly data: Data } | undefined;
+  /** The czxid of the last znode that we have created. */
+  #createdZxid: Zxid | undefined;
   #removal: Promise<void> | undefined;
 
   private constructor(client: Client, path: string, mode: Mode) {
@@ -124,6 +139,7 @@ export class PathOwner {
     if (owner.#users.some(({ isRunning }) => isRunning))
       user.lifecycle.warn(new MisuseError(`this client maintains ${path} twice: the later data applies`));
     owner.#users.push(user);
+    owner.#createdZxid ??= user.createdZxid;
     if (user.replacesData) owner.#unwritten.add(user);
     return owner;
   }
@@ -135,6 +151,27 @@ export class PathOwner {
   /** Our znode, while it is known to exist. */
   get znode(): KnownZnode | undefined {
     return this.#state === "present" || this.#state === "unconfirmed" ? this.#last : undefined;
+  }
+
+  /** Whether the last znode that we maintained was created by somebody else. */
+  get isAdopted(): boolean {
+    return this.#created === undefined && this.#last !== undefined && !this.#isOwn(this.#last.stat);
+  }
+
+  #isOwn({ czxid, ephemeralOwner }: KnownZnode["stat"]): boolean {
+    return (
+      czxid === this.#createdZxid || (ephemeralOwner !== undefined && isSession(this.#client, ephemeralOwner))
+    );
+  }
+
+  #noteCreated({ czxid }: KnownZnode["stat"]): void {
+    this.#createdZxid = czxid;
+    for (const user of this.#users) user.createdZxid = czxid;
+  }
+
+  /** Shows a user what it has read, unless that may be the data of another user. */
+  passOn(user: ZnodeUser, found: GetResult): void {
+    if (this.#users.length === 1 && !this.#unwritten.has(user)) user.follow(found);
   }
 
   /** Records that the znode may have changed unnoticed, so that it must be read again before it is relied on. */
@@ -163,7 +200,10 @@ export class PathOwner {
           this.#enter(stat === null ? "absent" : "foreign");
           if (stat !== null && !this.#mayReplace(user, stat)) return;
           await this.#create(user, stat !== null, deadline);
-        } else if (await this.#writeData(user, stat, deadline)) return this.#adopt(user, stat, deadline);
+        } else {
+          if (!user.takesOver) await this.#recogniseCreated(stat, deadline);
+          if (await this.#writeData(user, stat, deadline)) return this.#adopt(user, stat, deadline);
+        }
       }
     });
   }
@@ -229,6 +269,14 @@ export class PathOwner {
     this.#state = state;
   }
 
+  /** After a lost reply, a znode counts as the one that we have created if it is unchanged and has our data. */
+  async #recogniseCreated(stat: Stat, deadline: Deadline): Promise<void> {
+    const created = this.#created;
+    if (created === undefined || this.#isOwn(stat) || stat.version !== 0) return;
+    const found = await readIfExists(this.#client, this.#path, deadline);
+    if (found?.stat.czxid === stat.czxid && includesData([created.data], found.data)) this.#noteCreated(stat);
+  }
+
   /** Records that the znode exists and is ours, and warns if another process seems to maintain the same name. */
   async #adopt(user: ZnodeUser, stat: Stat, deadline: Deadline): Promise<void> {
     deadline.check();
@@ -237,16 +285,22 @@ export class PathOwner {
     this.#enter("present");
     user.hasExisted = true;
     for (const { lifecycle } of this.#users) lifecycle.notify();
-    // The rest concerns persistent registrations, such as those of `ServiceDiscovery`. No session owns their znode, so
-    // a second process with the same id can be recognised only by the data that it writes. A plain `PersistentNode` is
-    // not checked, because any process may write to its znode.
-    if (this.#mode === "ephemeral" || user.isDataInitial || this.#users.length > 1) return;
-    if (stat.version === 0 || stat.czxid === user.reportedZxid) return;
+    // No session owns the znode of a persistent registration, such as those of `ServiceDiscovery`, so a second process
+    // with the same id can be recognised only by the data that it writes. A plain `PersistentNode` is not checked,
+    // because any process may write to its znode.
+    const mayHaveTwin =
+      this.#mode === "persistent" &&
+      !user.isDataInitial &&
+      stat.version > 0 &&
+      stat.czxid !== user.reportedZxid;
+    if (this.#users.length > 1 || !(mayHaveTwin || user.hasMissed(stat))) return;
     const isOwn = user.data.recogniser();
     const found = await this.#client
       .get(this.#path, { ...deadline.options, retry: false })
       .catch(ignoreCode("NONODE", "NOAUTH"));
     if (found === undefined || isOwn(found.data)) return;
+    if (found.stat.czxid === stat.czxid) this.passOn(user, found);
+    if (!mayHaveTwin || user.data.recogniser()(found.data)) return;
     user.reportedZxid = stat.czxid;
     user.lifecycle.warn(sharedIdentityError(`the name ${this.#path}`, "It has replaced the data"));
   }
@@ -281,7 +335,10 @@ export class PathOwner {
     try {
       // One txn replaces the znode, so that its owner cannot create it again in between.
       if (replaces) await this.#client.multi([op.delete(path), op.create(path, znode)], options);
-      else this.#last = await this.#client.createAll(path, { ...znode, ...options });
+      else {
+        this.#last = await this.#client.createAll(path, { ...znode, ...options });
+        this.#noteCreated(this.#last.stat);
+      }
       this.#noteSent(user, znode.data);
     } catch (error) {
       if (outcomeOf(error) === "not-applied") this.#created = before;
@@ -290,7 +347,7 @@ export class PathOwner {
   }
 
   /** Gives the znode the newest user's data, or undoes a rejected update. Resolves with false if it must be read again. */
-  async #writeData(user: ZnodeUser, { version }: Stat, deadline: Deadline): Promise<boolean> {
+  async #writeData(user: ZnodeUser, stat: Stat, deadline: Deadline): Promise<boolean> {
     // Other processes may write to a persistent znode, so an undo could overwrite their data.
     const rejected = this.#mode === "ephemeral" ? [...user.data.rejected] : [];
     if (user !== this.#users.at(-1) || (!this.#unwritten.has(user) && rejected.length === 0)) return true;
@@ -300,8 +357,10 @@ export class PathOwner {
       const found = await this.#client.get(this.#path, read);
       const isReplaceable = this.#unwritten.has(user) || includesData(rejected, found.data);
       if (isReplaceable && !includesData([data], found.data)) {
-        user.isIrreversible = true;
-        await this.#client.set(this.#path, data, { version, ...deadline.options });
+        if (user.takesOver || this.#isOwn(stat)) {
+          user.isIrreversible = true;
+          await this.#client.set(this.#path, data, { version: stat.version, ...deadline.options });
+        } else if (!user.hasExisted) throw znodeError("NODEEXISTS", this.#path, OTHER_DATA);
       }
     } catch (error) {
       if (isCode(error, "NONODE", "BADVERSION")) return false;

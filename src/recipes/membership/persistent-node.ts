@@ -9,13 +9,18 @@ import { REPORTS } from "../shared/report.ts";
 import { waitWhileConnected } from "../shared/writes.ts";
 import { readStat } from "../shared/znode-calls.ts";
 import { MaintainedZnode } from "./maintained-znode.ts";
+import type { DataChange, EditFollower } from "./wanted-data.ts";
+
+/** Name the methods with which a recipe shares the znode's data with other writers, such as an operator. */
+export const FOLLOW_EDITS: unique symbol = Symbol("follow edits");
+export const CHANGE_DATA: unique symbol = Symbol("change data");
 
 export const PERSISTENT_NODE = options({
   /**
    * An "ephemeral" znode exists only while this process is alive. A "persistent" one outlives it. Default: "ephemeral".
    */
   mode: oneOf("ephemeral", "persistent").default("ephemeral"),
-  /** The data to store in the znode. It replaces existing data, unless `onClose` is "leave". Default: empty. */
+  /** The data to store in the znode. Default: empty. */
   data: znodeData.default("", "empty"),
   /** The znode's access control list. Default: `OPEN_ACL`. */
   acl: aclEntries.defaultText("`OPEN_ACL`"),
@@ -24,8 +29,11 @@ export const PERSISTENT_NODE = options({
    * "wait" until it is gone, or "replace" it at the start. A wait is reported to `onWarning`. Default: "wait".
    */
   onForeign: oneOf("wait", "replace").default("wait"),
-  /** Whether `close` deletes a persistent znode or leaves it. An ephemeral one is always deleted. Default: "delete". */
-  onClose: oneOf("delete", "leave").default("delete"),
+  /**
+   * For a persistent znode: "delete" also takes over an existing one, which gets `data` and is deleted by `close`. With
+   * "leave", `data` is only the initial value, and the znode stays. Default: deletes a znode that it has created.
+   */
+  onClose: oneOf("delete", "leave").defaultText("deletes a znode that it has created"),
   ...REPORTS.fields,
 });
 /** Options for {@link PersistentNode}. */
@@ -73,6 +81,7 @@ export class PersistentNode implements AsyncDisposable {
   /**
    * Starts maintaining the znode and resolves once it exists. A timeout or abort undoes the start, unless another
    * session owns the znode or another call waits for it: the node then keeps trying until it is closed.
+   * @throws KeeperError NODEEXISTS if a persistent znode exists with other data, and there is no `onClose`
    * @throws MisuseError if this node was already started
    */
   async start(options: WaitOptions = {}): Promise<this> {
@@ -136,8 +145,18 @@ export class PersistentNode implements AsyncDisposable {
     checkNoSurplus("PersistentNode.setData", arguments, 2);
     znodeData.check(data, "PersistentNode.setData", "data");
     const deadline = startDeadline(`setting ${this.path}`, options, "PersistentNode.setData");
+    return this[CHANGE_DATA](ownData(data), deadline);
+  }
+
+  /** @internal Keeps what other clients write to the znode, as far as `follower` takes it over. */
+  [FOLLOW_EDITS](follower: EditFollower): void {
+    this.#znode.follower = follower;
+  }
+
+  /** @internal Like `setData`. A function gets the current data, with the edits that this node follows. */
+  async [CHANGE_DATA](data: Data | DataChange, deadline: Deadline): Promise<void> {
     const znode = this.#znode;
-    const write = (limit: Deadline) => znode.setData(ownData(data), limit);
+    const write = (limit: Deadline) => znode.setData(data, limit);
     // The node is closed, but its znode has stayed and can still be updated.
     if (znode.isLeftInPlace) return write(deadline);
     if (!znode.exists) return this.#whileStarted(deadline, () => this.#lifecycle.call(deadline, write));
@@ -150,7 +169,7 @@ export class PersistentNode implements AsyncDisposable {
   }
 
   /**
-   * Stops maintaining the znode and deletes it, unless it is persistent and `onClose` is "leave". While disconnected, it
+   * Stops maintaining the znode and deletes it, unless it is persistent and stays by `onClose`. While disconnected, it
    * waits for at most one session timeout, and the deletion continues in the background.
    */
   async close(): Promise<void> {

@@ -7,11 +7,12 @@ import {
   options,
   type Schema,
 } from "../../base/arguments/index.ts";
-import { type Client, op, type Stat } from "../../client/index.ts";
+import { type Client, op, type Stat, type Zxid } from "../../client/index.ts";
 import { znodeData } from "../../protocol/argument-schemas.ts";
+import { SCAN_CHILDREN } from "../../protocol/children-scan.ts";
 import { TTL_MS_MAX } from "../../protocol/ephemeral-owner.ts";
 import { ignoreCode, isCode } from "../../protocol/is-code.ts";
-import { childOf } from "../../protocol/path.ts";
+import { childOf, nameOf, parentOf } from "../../protocol/path.ts";
 import { checkClientAndPath } from "../shared/argument-schemas.ts";
 import { Deadline, startDeadline, type WaitOptions } from "../shared/deadline.ts";
 import { awaitRemoval, deleteSubtree } from "../shared/deletion.ts";
@@ -20,7 +21,9 @@ import { REPORTS, sharedIdentityError } from "../shared/report.ts";
 import { retryAcrossSessions } from "../shared/retry.ts";
 import { Wakeup } from "../shared/wakeup.ts";
 import { identify, type KnownZnode, writeTo } from "../shared/writes.ts";
-import { ensureContainer, readStat, readZnode } from "../shared/znode-calls.ts";
+import { ensureContainer, readIfExists, readStat, readZnode } from "../shared/znode-calls.ts";
+import { includesData } from "./wanted-data.ts";
+import { znodeError } from "./znode-error.ts";
 
 export const PERSISTENT_TTL_NODE = options({
   /** How long the znode survives after its last refresh. It is refreshed every `ttlMs / 2`. */
@@ -35,6 +38,8 @@ export interface PersistentTtlNodeOptions extends OptionsOf<typeof PERSISTENT_TT
 const REMOVAL: Schema<"byTtl" | "now"> = oneOf("byTtl", "now");
 
 const TOUCH = "touch";
+const NOT_A_TTL_NODE =
+  "it is not known to be the znode of a PersistentTtlNode: delete it, or choose another path";
 
 /**
  * A znode that survives connection losses and session expiry, but not the end of its process. The process refreshes it
@@ -55,6 +60,8 @@ export class PersistentTtlNode implements AsyncDisposable {
   #closed: Promise<unknown> | undefined;
   /** The container, once it has been refreshed. */
   #znode: KnownZnode | undefined;
+  /** The czxid of the last container that this object has refreshed, also before a `close`. */
+  #refreshedZxid: Zxid | undefined;
   /**
    * The Stat of the `touch` child after our last refresh. It is undefined if a later refresh may have been applied too.
    * If the next refresh raises the version by more than one, another process refreshes the same znode.
@@ -90,7 +97,7 @@ export class PersistentTtlNode implements AsyncDisposable {
   /**
    * Creates the znode and starts refreshing it. A second call only waits for the first, and a call after `close`
    * starts the node again.
-   * @throws KeeperError UNIMPLEMENTED if TTL znodes are not enabled on the servers
+   * @throws KeeperError UNIMPLEMENTED if TTL znodes are not enabled on the servers, NODEEXISTS for an ordinary znode
    */
   async start(options: WaitOptions = {}): Promise<this> {
     checkNoSurplus("PersistentTtlNode.start", arguments, 1);
@@ -191,6 +198,7 @@ export class PersistentTtlNode implements AsyncDisposable {
         const { stat } = await readZnode(client, path, deadline, changed);
         deadline.check();
         this.#znode = { path, stat };
+        this.#refreshedZxid = stat.czxid;
         this.#isWatched = true;
         this.#created = undefined;
         return;
@@ -216,14 +224,40 @@ export class PersistentTtlNode implements AsyncDisposable {
   async #create(deadline: Deadline): Promise<void> {
     const { ttlMs } = this.#options;
     this.#needsData = true;
-    if ((await readStat(this.#client, this.path, deadline)) === null) {
+    let stat = await readStat(this.#client, this.path, deadline);
+    if (stat === null) {
       this.#created = {};
       await ensureContainer(this.#client, this.path, deadline);
-      this.#created.stat = await readStat(this.#client, this.path, deadline);
+      stat = this.#created.stat = await readStat(this.#client, this.path, deadline);
+    }
+    if (stat === null) return;
+    const isNew = stat.czxid === this.#created?.stat?.czxid && stat.dataLength === 0;
+    if (!isNew && !(await this.#isTtlNode(stat, deadline))) {
+      this.#created = undefined;
+      throw znodeError("NODEEXISTS", this.path, NOT_A_TTL_NODE);
     }
     await this.#client
       .create(childOf(this.path, TOUCH), { mode: "persistent-ttl", ttlMs, ...deadline.options })
       .catch(ignoreCode("NODEEXISTS", "NONODE"));
+  }
+
+  /**
+   * Whether a znode belongs to this recipe, as that of a predecessor does. Its `touch` child may have expired, or may
+   * not have been created yet. Only our servers tell a container from an ordinary znode. On others, a znode without
+   * that child counts only if it has no children, and no data that would be lost.
+   */
+  async #isTtlNode({ czxid }: KnownZnode["stat"], deadline: Deadline): Promise<boolean> {
+    const client = this.#client;
+    const { path } = this;
+    if (czxid === this.#refreshedZxid || (await readStat(client, childOf(path, TOUCH), deadline)))
+      return true;
+    const request = { path: parentOf(path) ?? path, top: 0, from: [czxid, 0] as const };
+    const scan = () => client[SCAN_CHILDREN](request, deadline.options);
+    const page = await retryAcrossSessions(client, scan, deadline).catch(ignoreCode("NOAUTH"));
+    const kind = page?.entries.find(({ name }) => name === nameOf(path))?.stat?.kind;
+    if (kind !== undefined) return kind === "container";
+    const found = await readIfExists(client, path, deadline);
+    return !found || (found.stat.numChildren === 0 && includesData(["", this.#options.data], found.data));
   }
 
   /**
@@ -239,6 +273,7 @@ export class PersistentTtlNode implements AsyncDisposable {
     if (!removesAny && this.#znode === undefined && created === undefined) return;
     const deadline = new Deadline(`removing ${path}`);
     const found = await identify(client, path, deadline);
+    if (removesAny && found !== undefined && !(await this.#isTtlNode(found.stat, deadline))) return;
     if (this.#starting === undefined) this.#znode = found;
     this.#starting ??= Promise.resolve();
     this.#created = undefined;

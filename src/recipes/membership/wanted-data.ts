@@ -3,6 +3,18 @@ import { type Data, ZooKeeperError } from "../../client/index.ts";
 import { itemBytes } from "../queues/queue-layout.ts";
 import { outcomeOf } from "../shared/retry.ts";
 
+/** Computes the data of an update from the data before it. It may run several times, and must not throw. */
+export type DataChange = (current: Data) => Data;
+
+/** Returns the data that is wanted from now on, after another client has written `found` to the znode. */
+export type EditFollower = (wanted: Data, found: Data) => Data;
+
+interface Version {
+  data: Data;
+  readonly change?: DataChange;
+  isSentByOther?: boolean;
+}
+
 /**
  * The data that a program wants in the znode of its `PersistentNode`. An *update* is one call of `setData`. Updates can
  * overlap or be rejected, and the znode can be created again at any time. Every write therefore sends the data of the
@@ -15,7 +27,7 @@ export class WantedData {
    */
   rejected: Data[] = [];
   /** The confirmed data, followed by that of the pending updates. */
-  readonly #versions: { readonly data: Data; isSentByOther?: boolean }[];
+  readonly #versions: Version[];
 
   constructor(data: Data) {
     this.#versions = [{ data }];
@@ -42,9 +54,18 @@ export class WantedData {
     return (found) => includesData(own, found);
   }
 
+  /** Takes over an edit by another client, and computes the pending updates again on top of it. */
+  follow(found: Data, follower: EditFollower): void {
+    if (this.recogniser()(found)) return;
+    let data = follower(this.#versions[0]!.data, found);
+    for (const [at, version] of this.#versions.entries())
+      version.data = data = at === 0 ? data : version.change!(data);
+  }
+
   /** Runs one update. Each attempt of `write` must send the newest data, so that it cannot undo a later update. */
-  async update(data: Data, write: (newest: () => Data) => Promise<void>): Promise<void> {
-    const version = { data, isSentByOther: false };
+  async update(data: Data | DataChange, write: (newest: () => Data) => Promise<void>): Promise<void> {
+    const change = typeof data === "function" ? data : () => data;
+    const version = { data: change(this.newest), change, isSentByOther: false };
     const versions = this.#versions;
     versions.push(version);
     try {
@@ -53,7 +74,7 @@ export class WantedData {
     } catch (error) {
       if (versions.includes(version)) versions.splice(versions.indexOf(version), 1);
       if (version.isSentByOther && error instanceof ZooKeeperError) error.withOutcome("unknown");
-      if (outcomeOf(error) === "unknown") this.rejected.push(data);
+      if (outcomeOf(error) === "unknown") this.rejected.push(version.data);
       throw error;
     }
   }

@@ -77,7 +77,7 @@ scenario("close removes a STATIC instance whose unregister was denied", async (a
 });
 
 scenario("a second close of an unstarted TTL node removes what the first could not", async (a, b) => {
-  await b.zk.createAll(`${P}/child`);
+  await b.zk.createAll(`${P}/touch`);
   await b.zk.setAcl(P, allExcept(Perms.delete));
   const node = new a.recipes.PersistentTtlNode(a.zk, P, { ttlMs: 4000 });
   expect(await resultOf(node.close())).not.toBe("ok");

@@ -38,7 +38,12 @@ const SITUATIONS: Record<string, (a: Process, b: Process, options: ReportOptions
   },
   async "a znode whose ACL keeps its data"({ recipes, zk }, _, options) {
     await zk.create(P, { acl: [{ id: { scheme: "world", id: "anyone" }, perms: Perms.read }] });
-    await new recipes.PersistentNode(zk, P, { mode: "persistent", data: "x", ...options }).start();
+    await new recipes.PersistentNode(zk, P, {
+      mode: "persistent",
+      onClose: "delete",
+      data: "x",
+      ...options,
+    }).start();
   },
   async "a close that outlasts its wait"(a, _, options) {
     const node = await new a.recipes.PersistentNode(a.zk, P, { mode: "persistent", ...options }).start();

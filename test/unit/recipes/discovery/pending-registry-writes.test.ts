@@ -5,7 +5,7 @@ import { Registration } from "../../../../src/recipes/discovery/registration.ts"
 import { Registry } from "../../../../src/recipes/discovery/registry.ts";
 import { RegistryFile } from "../../../../src/recipes/discovery/registry-file.ts";
 import { completed } from "../../../../src/recipes/discovery/service-instance.ts";
-import { PersistentNode } from "../../../../src/recipes/membership/persistent-node.ts";
+import { CHANGE_DATA, PersistentNode } from "../../../../src/recipes/membership/persistent-node.ts";
 import { Deadline } from "../../../../src/recipes/shared/deadline.ts";
 import { directoryWith } from "../../../support/cli/directories.ts";
 import { idleClient } from "../../../support/clients/idle-client.ts";
@@ -18,11 +18,12 @@ test("a registration shows a pending update after the one before it has ended", 
   const client = idleClient();
   const znode = new InstanceNode(
     client,
-    override(new PersistentNode(client, "/services/api/a"), { setData: writes.call }),
+    override(new PersistentNode(client, "/services/api/a"), { [CHANGE_DATA]: writes.call }),
     "DYNAMIC",
   );
   const registration = new Registration(
     completed({ name: "api", address: "a", port: 1, enabled: true }, 0),
+    "{}",
     znode,
     JSON.stringify,
     async () => {},

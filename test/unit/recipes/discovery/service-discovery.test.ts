@@ -171,3 +171,16 @@ test("a Dubbo URL keeps all its characters", async () => {
   await registry.register("group/a", "providers", url);
   expect((await registry.follow("group/a", "providers")).urls()).toEqual([url]);
 });
+
+test("a nested interface and a space are spelt as Dubbo spells them", async () => {
+  const { zk, paths } = await observedServer();
+  const registry = new DubboRegistry(zk);
+  await zk.createAll("/dubbo/demo.Outer%24Inner/providers/dubbo%3A%2F%2Fa%3Fowner%3Dx+y%2Bz");
+  await registry.register("demo.Outer$Inner", "providers", "dubbo://b");
+  expect(await paths("/dubbo")).toEqual(["/dubbo/demo.Outer%24Inner"]);
+  for (const service of ["demo.Outer$Inner", "demo.Outer%24Inner"])
+    expect((await registry.follow(service, "providers")).urls()).toEqual([
+      "dubbo://a?owner=x y+z",
+      "dubbo://b",
+    ]);
+});

@@ -34,8 +34,11 @@ async function start() {
 }
 
 test.each<[PersistentNodeOptions, string, string | null]>([
-  [{ mode: "persistent" }, "old", null],
-  [{ mode: "persistent", data: "" }, "", null],
+  [{ mode: "persistent" }, "old", "old"],
+  [{ mode: "persistent", data: "old" }, "old", "old"],
+  [{ mode: "persistent", onClose: "delete" }, "old", null],
+  [{ mode: "persistent", onClose: "delete", data: "" }, "", null],
+  [{ mode: "persistent", onForeign: "replace", data: "new" }, "new", null],
   [{ ...LASTING, data: "new" }, "old", "old"],
   [{ onClose: "leave", onForeign: "replace", data: "new" }, "new", null],
 ])("with %j an existing znode has %j, and %j after the close", async (options, running, closed) => {
