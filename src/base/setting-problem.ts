@@ -1,6 +1,7 @@
 /** A client failure that a setting can resolve. The library and each program have their own names for the settings. */
 export type SettingProblem =
   | { readonly code: "HANDSHAKE_REJECTED" | "TLS_EXPECTED" | "LOGIN_REQUIRED" | "NO_SASL_TOKEN" }
+  | { readonly code: "ROLLED_BACK" }
   | { readonly code: "TOO_MANY_CALLS"; readonly limit: number }
   | { readonly code: "REPLY_TOO_LARGE"; readonly bytes: number; readonly limitBytes: number }
   | {
@@ -15,6 +16,8 @@ export type SettingProblem =
 export interface SettingAdvice {
   /** Undefined if it cannot accept a read-only server. */
   readonly allowReadOnly: string | undefined;
+  /** How to continue on servers that were rebuilt or restored. */
+  readonly acceptRollback: string;
   readonly useTls: string;
   readonly logIn: string;
   readonly omitSasl: string;
@@ -25,6 +28,7 @@ export interface SettingAdvice {
 
 const LIBRARY: SettingAdvice = {
   allowReadOnly: 'allow it with readOnly: "allowed"',
+  acceptRollback: 'restart this program, or connect with afterRollback: "expire"',
   useTls: "pass the option `tls`",
   logIn: "pass `auth` or `sasl`",
   omitSasl: "leave the option `sasl` out",
@@ -52,6 +56,8 @@ export function problemText(problem: SettingProblem, advice: SettingAdvice): str
       // Servers give no reason (client-protocol 2.2), so the text lists the likely ones.
       return `closed the connection before it answered the handshake: it may have no quorum, be read-only${readOnly}, be behind what this client has seen, have too many connections, or expect TLS`;
     }
+    case "ROLLED_BACK":
+      return rollbackText(advice);
     case "TLS_EXPECTED":
       return `speaks TLS on this port: ${advice.useTls}, or use the plain port`;
     case "LOGIN_REQUIRED":
@@ -65,4 +71,9 @@ export function problemText(problem: SettingProblem, advice: SettingAdvice): str
     case "REQUEST_TOO_LARGE":
       return `${problem.request} is over the limit of ${problem.limitBytes} bytes (${advice.requestLimit}; the server's is jute.maxbuffer, and it would close the connection): ${problem.isMulti ? advice.splitMulti : "store less in one znode"}, or raise both`;
   }
+}
+
+/** Describes a server that lacks the client's data. The text follows the server's address. */
+export function rollbackText({ acceptRollback }: Pick<SettingAdvice, "acceptRollback">): string {
+  return `lacks data that this client has seen, so the client waits for a server that has it. If the data was deleted or restored on purpose, ${acceptRollback}`;
 }

@@ -119,7 +119,7 @@ export class Host {
         this.#observer.session();
         break;
       case "warning":
-        this.#ports.log.warn({}, delivery.message);
+        this.#ports.log.warn(delivery.fields ?? {}, delivery.message);
         this.#ports.emitWarning?.(delivery.message);
         break;
       case "notice":

@@ -7,8 +7,10 @@ import { resolveOptions } from "./options.ts";
 
 /** The ordinary client, over in-process connections that `open` creates. */
 export function localClient(open: () => Duplex, options: ConnectOptions): Client {
+  // No other server could have the data that this one lacks, so there is nothing to wait for.
+  const resolved = resolveOptions({ afterRollback: "expire", ...options });
   // The address is never dialled. It only appears in the client's messages.
-  return new Client(parseConnectString("this-server"), resolveOptions(options), {
+  return new Client(parseConnectString("this-server"), resolved, {
     clock: { now: () => ({ elapsedMs: performance.now(), wallMs: wallMs() }) },
     timer: {
       after(delayMs, callback) {

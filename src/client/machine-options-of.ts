@@ -27,7 +27,7 @@ export function machineOptionsOf(
         : { id: session.id, password: new Uint8Array(session.password), timeoutMs: sessionTimeoutMs },
     allowsReadOnly: options.readOnly === "allowed",
     renewsSession: options.afterExpiry !== "end",
-    waitsAfterRollback: options.afterRollback === "wait",
+    waitsAfterRollback: options.afterRollback !== "expire",
     movesSession: options.failover !== "reconnect" && ports.preventsMoves !== true,
     startSasl: saslStartOf(sasl, ports),
     pendingCallsMax: options.pendingCallsMax,

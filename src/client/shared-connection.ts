@@ -47,7 +47,11 @@ export class SharedConnection implements DispatchContext {
     this.deadlineMs = options.requestDeadlineMs;
     this.renewalMs = renewsDeadlines(options) ? this.deadlineMs : 0;
     this.machine = new ClientMachine(machineOptionsOf(where, options, ports));
-    this.states = new StateTracker(ports.timer, () => this.machine.endError);
+    this.states = new StateTracker(
+      ports.timer,
+      () => this.machine.endError,
+      () => this.machine.rollback,
+    );
     this.host = new Host(this.machine, ports, where.chroot, {
       state: (state) => this.#stateChanged(state),
       session: () => this.#sessionChanged(),

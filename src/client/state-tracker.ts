@@ -24,10 +24,19 @@ export class StateTracker {
   readonly changes = new Emitter<ClientState>();
   readonly #timer: Timer;
   readonly #endError: () => ZooKeeperError | undefined;
+  readonly #obstacle: () => ZooKeeperError | undefined;
   #current: ClientState = "connecting";
 
-  /** @param endError returns the error that has ended the client, if it has ended */
-  constructor(timer: Timer, endError: () => ZooKeeperError | undefined) {
+  /**
+   * @param endError returns the error that has ended the client, if it has ended
+   * @param obstacle returns the error that keeps the client from connecting until somebody acts, if there is one
+   */
+  constructor(
+    timer: Timer,
+    endError: () => ZooKeeperError | undefined,
+    obstacle: () => ZooKeeperError | undefined = () => undefined,
+  ) {
+    this.#obstacle = obstacle;
     this.#timer = timer;
     this.#endError = endError;
   }
@@ -60,13 +69,17 @@ export class StateTracker {
       };
       const abort = (): void =>
         fail(new AbortedError("the wait for a state was aborted", "not-applied", signal?.reason));
-      const expire = (): void =>
+      const expire = (): void => {
+        const cause = this.#obstacle();
+        const why = cause === undefined ? "" : `: ${cause.message}`;
         fail(
           new DeadlineError(
-            `the deadline passed before the client was ${wanted.join(" or ")}`,
+            `the deadline passed before the client was ${wanted.join(" or ")}${why}`,
             "not-applied",
+            cause,
           ),
         );
+      };
       const probe = (reached: ClientState): void => {
         if (wanted.includes(reached)) {
           stop();

@@ -19,6 +19,8 @@ export class AdminSession {
       ...options,
       name: "menagerie monitor",
       afterExpiry: "newSession",
+      // A monitor reports on the member as it is now, even if its data was replaced.
+      afterRollback: "expire",
     });
   }
 

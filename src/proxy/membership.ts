@@ -32,7 +32,12 @@ export function followMembership(
 ): Client {
   // The proxy logs the state of each server itself.
   const warnings = { debug() {}, info() {}, warn: log.warn.bind(log) };
-  const client = connectLazily(provided.map(formatAddress).join(), { ...options, log: warnings });
+  // New clients of the proxy use a rebuilt ensemble, so its members must be followed too.
+  const client = connectLazily(provided.map(formatAddress).join(), {
+    ...options,
+    afterRollback: "expire",
+    log: warnings,
+  });
   const confirmed = new ConfirmedMembers(provided, options, log, (members) => {
     client.updateServerList([...members, ...provided]);
     changed(members);

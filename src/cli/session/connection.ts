@@ -1,9 +1,10 @@
 import { setMaxListeners } from "node:events";
 import type { Log } from "../../base/ports.ts";
+import { rollbackText } from "../../base/setting-problem.ts";
 import type { Client } from "../../client/client.ts";
 import { isClientWarning } from "../../client/connect.ts";
 import type { ClientState } from "../../client/types.ts";
-import { CallFailure, interrupted, type ServerReason } from "./failure.ts";
+import { CallFailure, interrupted, PROPERTY_ADVICE, type ServerReason } from "./failure.ts";
 
 /** Creates a client that connects in the background and reports each failed attempt to `log`. */
 export type OpenClient = (connectString: string, log: Log) => Client;
@@ -117,8 +118,12 @@ export class CommandConnection {
       if (this.#failures.push({ ...fields, message }) > FAILURES_MAX) this.#failures.shift();
       this.#changed();
     };
-    const warn = (fields: object, message: string): void =>
-      isClientWarning(fields) ? this.#warn(message) : note(fields, message);
+    const warn = (fields: object, message: string): void => {
+      const { server, problem }: Partial<ServerReason> = fields;
+      if (problem?.code === "ROLLED_BACK") this.#warn(`${server} ${rollbackText(PROPERTY_ADVICE)}`);
+      else if (isClientWarning(fields)) this.#warn(message);
+      else note(fields, message);
+    };
     const ignore = (): void => undefined;
     return { debug: ignore, info: note, warn, error: note, fatal: note };
   }

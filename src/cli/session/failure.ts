@@ -43,8 +43,9 @@ export interface Wording {
   readonly program: string;
 }
 
-/** The settings that both front ends take from client properties. */
+/** The advice that both front ends share, mostly for settings that they take from client properties. */
 export const PROPERTY_ADVICE = {
+  acceptRollback: "restart this command",
   omitSasl: "go on without it: CLIENT_JVMFLAGS=-Dzookeeper.sasl.client=false",
   requestLimit: "CLIENT_JVMFLAGS=-Djute.maxbuffer=BYTES",
   splitMulti: "change less at once",

@@ -34,11 +34,18 @@ export class Attempts {
   /** Whether a failed move has used up a part of the session's timeout. */
   followsMove = false;
   /** The error of the most recent failed attempt or lost connection. */
-  lastFailure: ConnectionError | undefined;
+  #lastFailure: ConnectionError | undefined;
+  /** The error of a server that lacks the client's data, until the next connection. */
+  rollback: ConnectionError | undefined;
 
   constructor(options: ClientMachineOptions) {
     this.list = new ServerList(options.servers, options.rng, options.isShuffled, options.preferredServers);
     this.#options = options;
+  }
+
+  /** Why a call has no connection. A rollback comes first, because it may need somebody to act. */
+  get lastFailure(): ConnectionError | undefined {
+    return this.rollback ?? this.#lastFailure;
   }
 
   /** The latest error for each server. A successful connection clears that server's entry. */
@@ -58,6 +65,7 @@ export class Attempts {
   succeeded(server: ServerAddress): void {
     this.list.succeeded();
     this.#rounds = this.#timeouts = 0;
+    this.rollback = undefined;
     this.#failures.delete(formatAddress(server));
   }
 
@@ -70,8 +78,9 @@ export class Attempts {
     if (wasServing && (silentServer !== undefined || this.followsMove))
       this.list.avoid(server, silentServer ?? server);
     const name = formatAddress(server);
-    this.lastFailure = new ConnectionError(kind, `${name} ${message}`, { server: name, cause });
-    this.#failures.set(name, this.lastFailure);
+    this.#lastFailure = new ConnectionError(kind, `${name} ${message}`, { server: name, cause });
+    this.#failures.set(name, this.#lastFailure);
+    if (failure.problem?.code === "ROLLED_BACK") this.rollback = this.#lastFailure;
     const { rng, backoffInitialMs, backoffMaxMs } = this.#options;
     if (wasServing) return rng.below(Math.min(LOSS_JITTER_MS, backoffInitialMs) + 1);
     if (!this.list.isRoundDone) return 0;

@@ -58,6 +58,11 @@ export class ClientMachine {
     return this.#writes.confirmedMs;
   }
 
+  /** Set while the client waits because a server lacks its data. */
+  get rollback(): ConnectionError | undefined {
+    return this.#attempts.rollback;
+  }
+
   /** Highest zxid of any reply. */
   get lastZxid(): Zxid {
     return this.#flow.lastZxid;

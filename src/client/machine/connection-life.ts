@@ -11,7 +11,7 @@ import type { Attempts } from "./attempts.ts";
 import type { Authentication } from "./authentication.ts";
 import { Call } from "./call.ts";
 import { ConnectionSetup, type SetupProgress } from "./connection-setup.ts";
-import { garbageFailure, OUT_OF_ORDER, REJECTED, undecodableFailure } from "./link-failures.ts";
+import { garbageFailure, OUT_OF_ORDER, REJECTED, ROLLED_BACK, undecodableFailure } from "./link-failures.ts";
 import { Liveness } from "./liveness.ts";
 import type { ClientMachineOptions } from "./machine-options.ts";
 import { closedError } from "./pending-calls.ts";
@@ -258,10 +258,22 @@ export class ConnectionLife {
       isRolledBack,
       this.#attempts.list.servers,
     );
+    if (this.#options.waitsAfterRollback) {
+      const server = formatAddress(this.#server!);
+      const { message, problem } = ROLLED_BACK;
+      if (isRolledBack)
+        this.#flow.calls.deliver({
+          kind: "warning",
+          message: `${server} ${message}`,
+          fields: { server, problem },
+        });
+      this.#drop(REJECTED, nowMs);
+      return;
+    }
     if (isConfirmed) {
       const message =
         `the ensemble at ${formatAddress(this.#server!)} was rebuilt or restored to an earlier state, so the client ` +
-        'gives up its session. If that address is a load balancer, check its backends and set afterRollback: "wait"';
+        "gives up its session";
       this.#flow.calls.deliver({ kind: "warning", message });
       // This also makes the new session's watches fire for every znode that exists.
       this.#flow.lastZxid = ZXID_ZERO;
@@ -312,12 +324,15 @@ export class ConnectionLife {
     this.#lost(isHandshaking && failure.kind === "lost" ? REJECTED : failure, nowMs);
   }
 
-  #lost(failure: LinkFailure, nowMs: number): void {
+  #lost(cause: LinkFailure, nowMs: number): void {
+    // Such a server is not checked again, because the txns of the checks would lift its zxid past the client's.
+    const isAvoided = this.#options.waitsAfterRollback && this.#setup.rollback.isRolledBack(this.#server!);
+    const failure = isAvoided && cause.kind === "rejected" ? ROLLED_BACK : cause;
     const wasServing = this.#phase === "serving";
     if (wasServing) this.#setup.rollback.disconnected(this.session!.timeoutMs, nowMs);
     if (wasServing) this.#attempts.followsMove = this.#isLinkMoving;
     const mayBeRolledBack = failure.kind === "rejected" && !this.#setup.isCheck && this.#flow.lastZxid > 0;
-    if (mayBeRolledBack && !this.#options.waitsAfterRollback && this.#setup.rollback.isDue(nowMs)) {
+    if (mayBeRolledBack && !isAvoided && this.#setup.rollback.isDue(nowMs)) {
       this.#disconnect();
       this.#setup.isCheck = true;
       this.#phase = "waiting";

@@ -4,6 +4,9 @@ import type { LinkFailure } from "./ready.ts";
 /** The server closed the connection instead of replying to the ConnectRequest. */
 export const REJECTED: LinkFailure = { kind: "rejected", ...reasonFor({ code: "HANDSHAKE_REJECTED" }) };
 
+/** The same, from a server that `RollbackCheck` has found to lack what the client has seen. */
+export const ROLLED_BACK: LinkFailure = { kind: "rejected", ...reasonFor({ code: "ROLLED_BACK" }) };
+
 /** First byte of a TLS record that carries an alert. */
 const TLS_ALERT = 0x15;
 const TLS_HANDSHAKE = 0x16;

@@ -66,7 +66,7 @@ export type Delivery =
   | { readonly kind: "state"; readonly state: ClientState }
   /** The client has a new session. */
   | { readonly kind: "session" }
-  | { readonly kind: "warning"; readonly message: string }
+  | { readonly kind: "warning"; readonly message: string; readonly fields?: object }
   | {
       readonly kind: "notice";
       readonly message: string;

@@ -38,6 +38,11 @@ export class RollbackCheck {
     return nowMs >= this.#startsMs;
   }
 
+  /** Whether the last check of this outage has proved that `server` lacks the client's data. */
+  isRolledBack(server: ServerAddress): boolean {
+    return this.#rolledBack.has(formatAddress(server));
+  }
+
   /** Sends the write and the sync, and ends the temporary session. */
   send(flow: RequestFlow, nowMs: number): void {
     this.#zxid = ZXID_ZERO;

@@ -12,6 +12,8 @@ import type { Caller } from "../site.ts";
 export const CLIENT_OPTIONS: ConnectOptions = {
   name: DASHBOARD_CLIENT_NAME,
   readOnly: "allowed",
+  // A page shows whatever the servers have now, and its user cannot restart this client.
+  afterRollback: "expire",
   requestDeadlineMs: 20_000,
   ...RENEWED_DEADLINES,
   replyBytesMax: 64 * 1024 * 1024,

@@ -65,3 +65,18 @@ test("a failed login of a check does not end the client", () => {
   zk.step({ kind: "login", link: zk.link, result: { kind: "failed", message: "unknown user" } });
   expect(zk.machine.state).toBe("suspended");
 });
+
+test("a client that waits checks a rolled-back server once, and blames it although others have failed since", () => {
+  const servers = [1, 2, 3].map((port) => ({ host: "a", port }));
+  const zk = stranded(new MachineClient({ servers, waitsAfterRollback: true }).connect());
+  check(zk, 5);
+  for (let round = 0; round < 2; round++) {
+    check(zk, 5, ErrorCode.CONNECTIONLOSS);
+    check(zk, 5, ErrorCode.CONNECTIONLOSS);
+    expect(zk.machine.rollback?.message).toContain("lacks data");
+    expect(zk.open()).toMatchObject({ lastZxidSeen: 9 });
+    zk.lose();
+  }
+  zk.connect();
+  expect([zk.states.includes("expired"), zk.machine.rollback]).toEqual([false, undefined]);
+});
