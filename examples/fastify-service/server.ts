@@ -54,7 +54,6 @@ app.get("/relay", async (_request, reply) => {
 const worker = new PartitionWorker(zk, "/shop/outbox", {
   partitions: Array.from({ length: 64 }, (_, n) => `shard-${n}`),
   identifier,
-  onSuspended: "grace",
   onError,
   onWarning,
   async handler(partition, hold) {

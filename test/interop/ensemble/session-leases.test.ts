@@ -17,7 +17,8 @@ it.each([SUBJECT, ...APACHE_MATRIX])(
     );
     await using holder = await connect(ensemble.member(1).address, SESSION);
     await using waiter = await connect(ensemble.member(3).address, SESSION);
-    const first = await new Lock(holder, "/lock").acquire();
+    // With "stop", only the server's lease can end the hold in time.
+    const first = await new Lock(holder, "/lock", { onSuspended: "stop" }).acquire();
     // A connection without confirmations would be closed well before this wait ends.
     await expect(new Lock(waiter, "/lock").acquire({ deadlineMs: 6000 })).rejects.toThrow(
       /the deadline has passed/,
