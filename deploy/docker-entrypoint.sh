@@ -63,6 +63,8 @@ configuration() {
   setting standaloneEnabled ZOO_STANDALONE_ENABLED true
   setting admin.enableServer ZOO_ADMINSERVER_ENABLED true
   backup_settings
+  # A line in zoo.cfg would override a -D flag.
+  [[ "$ZOO_CFG_EXTRA $JVMFLAGS $SERVER_JVMFLAGS" = *enforceQuota=* ]] || echo enforceQuota=true
   [ -n "$ZOO_MEMBER_SEEDS" ] || : "${ZOO_SERVERS:=server.1=localhost:2888:3888;2181}"
   local pair variable
   for pair in seeds:SEEDS address:ADDRESS id:ID role:ROLE bootstrapUntil:BOOTSTRAP_UNTIL authFile:AUTH_FILE \

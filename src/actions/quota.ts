@@ -3,6 +3,7 @@ import { isCode } from "../protocol/is-code.ts";
 import { childOf, parentOf, QUOTA_PATH, ZOOKEEPER_PATH } from "../protocol/path.ts";
 import type { QuotaNumbers } from "../protocol/quota-text.ts";
 import { tolerating } from "./action-error.ts";
+import { inspect } from "./inspect.ts";
 import { walk } from "./walk/walk.ts";
 
 const LIMITS_NAME = "zookeeper_limits";
@@ -67,4 +68,10 @@ export async function removeQuota(client: Client, path: string): Promise<void> {
     if ((await client.children(at)).children.length > 0) return;
     await client.delete(at);
   }
+}
+
+/** Whether the client's server enforces the quota of `path`. Undefined if it does not tell, as Apache's do not. */
+export async function isQuotaEnforced(client: Client, path: string): Promise<boolean | undefined> {
+  const policies = await inspect(client, "policies", path);
+  return policies?.find(({ top, isEnforced }) => top === path && isEnforced !== undefined)?.isEnforced;
 }

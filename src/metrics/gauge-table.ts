@@ -159,6 +159,10 @@ export const RESOURCE_GAUGES = {
   },
   tls_reload_failing: { fedBy: "transport", help: "1 while changed TLS files cannot be loaded, otherwise 0" },
   fullest_quota_percent: { fedBy: "machine", help: "usage of the fullest quota in percent of its limit" },
+  unenforced_quotas: {
+    fedBy: "machine",
+    help: "hard quotas that reject nothing, because enforceQuota is off",
+  },
   child_list_limit_percent: {
     fedBy: "machine",
     help: "size of the largest child list in percent of jute.maxbuffer, or 0 while all are below half of it",

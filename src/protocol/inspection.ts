@@ -32,4 +32,6 @@ export interface SubtreePolicy {
   readonly restrictsWrites?: boolean;
   /** Whether the rules keep the caller from writing at `top`. */
   readonly deniesWrites: boolean;
+  /** For a quota: whether this server has `enforceQuota`. Servers of 0.10.0 do not report this. */
+  readonly isEnforced?: boolean;
 }

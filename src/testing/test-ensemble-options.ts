@@ -13,9 +13,9 @@ export const TEST_ENSEMBLE = options({
   /**
    * Extra zoo.cfg settings for every server. They override the test defaults: tickTime 100, session timeouts of 1 to 60
    * s, syncLimit 5 (a partition is detected within 500 ms), TTL and container znodes checked every second, all
-   * four-letter words enabled, history for all clients, no AdminServer, and clients disconnected at each election and
-   * with their server (leaderChange.holdTime 0). Only syncLimit detects a silent leader (leaderChange.detectionTime 0).
-   * Default: none.
+   * four-letter words enabled, history for all clients, quotas enforced, no AdminServer, and clients disconnected at
+   * each election and with their server (leaderChange.holdTime 0). Only syncLimit detects a silent leader
+   * (leaderChange.detectionTime 0). Default: none.
    */
   settings: settings.defaultText("none"),
   /** Returns a pino-compatible logger for the server with the given id. Default: nowhere. */

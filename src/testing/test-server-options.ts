@@ -15,7 +15,8 @@ export const TEST_SERVER = options({
   port,
   /**
    * Extra zoo.cfg settings. They override the test defaults: tickTime 500, session timeouts of 1 to 60 s, TTL and
-   * container znodes checked every second, all four-letter words enabled, history for all clients, and no AdminServer. Default: none.
+   * container znodes checked every second, all four-letter words enabled, history for all clients, quotas enforced,
+   * and no AdminServer. Default: none.
    */
   settings: settings.defaultText("none"),
   /** A pino-compatible logger for the server's log. Default: nowhere. */

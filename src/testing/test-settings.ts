@@ -12,6 +12,7 @@ export const TEST_SETTINGS: Readonly<Record<string, string>> = {
   "4lw.commands.whitelist": "*",
   "history.admitAllClients": "true",
   extendedTypesEnabled: "true",
+  enforceQuota: "true",
   "znode.container.checkIntervalMs": "1000",
   // The pause between deletions is a minute divided by this number, so there is practically none.
   // In KB. Test logs stay small, and with in-memory storage any preallocated space uses real memory.

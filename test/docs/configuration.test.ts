@@ -38,6 +38,7 @@ describe("conf/zoo_sample.cfg", () => {
     const sources = { configFile: sample, settings: loadSettings(sample), flags: parseJvmFlags([]) };
     const config = resolveConfig({ ...sources, readFile: () => undefined });
     expect(config.notices).toEqual([]);
+    expect(config.tree.enforcesQuota).toBe(true);
     expect([config.clients.port, config.sessions.tickTimeMs, config.files.dataDir]).toEqual([
       2181,
       2000,

@@ -2,6 +2,7 @@ import type { ComponentChildren } from "preact";
 import type { Quota, ZnodeChange, ZnodeStat } from "../../../src/dashboard/shared/api.ts";
 import { Badge, Card, Facts } from "../../components/layout.tsx";
 import { PathLink, SessionLink, Text } from "../../components/links.tsx";
+import { Notice } from "../../components/states.tsx";
 import { call } from "../../state/api.ts";
 import { useAddresses } from "../../state/use-addresses.ts";
 import { usePoll } from "../../state/use-poll.ts";
@@ -80,7 +81,7 @@ export function AclCard({ acl, action }: { acl: readonly string[]; action: Compo
 
 /** How much of each limit is used. */
 export function QuotaCard({
-  quota: { path, limits, used },
+  quota: { path, limits, used, isEnforced },
   action,
 }: {
   quota: Quota;
@@ -98,6 +99,9 @@ export function QuotaCard({
   });
   return (
     <Card title="Quota" note={<PathLink path={path} />} actions={action}>
+      {isEnforced === false && (
+        <Notice tone="warn">This quota is not enforced. Set enforceQuota=true on all servers.</Notice>
+      )}
       <Facts
         facts={{
           ...gauge("Znodes, soft", used.count, limits.count, count),

@@ -54,6 +54,7 @@ config:
   # Keeps history and undo through a rolling restart. The size must fit into the volumes beside the data.
   history.keep: 7d,2GiB
   answerOversizeRequests: true
+  enforceQuota: true
   4lw.commands.whitelist: srvr,ruok
 
 # Generated passwords are stored in the Secrets NAME-users and NAME-auth, and are kept across upgrades. A password

@@ -27,7 +27,7 @@ export async function checkUndo(
   for (const path of paths) while (!isWithin(path, root)) root = parentOf(root)!;
   await checkRules(client, "undo", root, () => paths);
   await checkAcls(client, txns, steps, signal);
-  // A client cannot see whether quotas are enforced, and by default they are not.
+  // Not every server tells whether it enforces quotas, and by default it does not.
   const excess = await quotaExcess(clientTarget(client), steps.map(growthOf), signal);
   return excess === undefined ? [] : [`${excess}. With enforceQuota, the undo may stop there`];
 }

@@ -44,7 +44,10 @@ export interface ServerOptions {
   readonly recordsClients?: boolean;
   /** `history.admitAllClients`, which the report of the rules states. */
   readonly showsHistoryToAll?: boolean;
-  /** `admin.initialAdministrator`: the certificate subject that the first txn adds to the ACL of `/`. */
+  /**
+   * `admin.initialAdministrator`: the certificate subject that the first txn adds to the ACL of `/`. It also reserves
+   * the quotas for administrators.
+   */
   readonly initialAdministrator?: string | undefined;
   readonly auth: AuthOptions;
   readonly limits: LimitOptions;

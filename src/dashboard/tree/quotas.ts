@@ -1,6 +1,7 @@
 import { isServerPath } from "../../actions/export/export.ts";
 import {
   createQuota,
+  isQuotaEnforced,
   limitsPath,
   limitsText,
   quotaBelow,
@@ -26,8 +27,9 @@ export async function readQuota(client: Client, target: string): Promise<Quota |
     path += `/${name}`;
     if ((await numbersAt(QUOTA_PATH + path)) === undefined) break;
     const limits = await numbersAt(limitsPath(path));
-    if (limits !== undefined)
-      return { path, limits, used: (await numbersAt(statsPath(path))) ?? { count: 0, bytes: 0 } };
+    if (limits === undefined) continue;
+    const used = (await numbersAt(statsPath(path))) ?? { count: 0, bytes: 0 };
+    return { path, limits, used, isEnforced: await isQuotaEnforced(client, path) };
   }
   return null;
 }

@@ -287,6 +287,18 @@ export const RESOURCE_CHECKS: readonly Check<ResourceFacts>[] = [
       );
     },
   },
+  {
+    id: "quota-not-enforced",
+    level: "warning",
+    when: "There is a hard quota, but enforceQuota is off.",
+    meaning: "The quota refuses nothing.",
+    fix: "Set enforceQuota=true on all servers.",
+    alerts: [{ name: "QuotaNotEnforced", expr: "unenforced_quotas > 0", for: "5m" }],
+    find: (facts) =>
+      measured(facts, "unenforced_quotas", "a subtree").map(
+        ({ name, value }) => value > 0 && `The hard quota of ${name} is not enforced.`,
+      ),
+  },
 ];
 
 /** Apache ZooKeeper reports only the sums for each top-level znode. */

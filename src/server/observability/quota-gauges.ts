@@ -39,6 +39,14 @@ export function quotaUsages(tree: DataTree): QuotaUsage[] {
   });
 }
 
+/** The paths that have a hard quota. */
+export function hardQuotaPaths(tree: DataTree): string[] {
+  return [...tree.quota.prefixes].filter((path) => {
+    const limits = numbersAt(tree, path, "zookeeper_limits");
+    return limits !== undefined && Math.max(limits.countHardLimit, limits.byteHardLimit) >= 0;
+  });
+}
+
 function numbersAt(tree: DataTree, prefix: string, znode: string): QuotaNumbers | undefined {
   const node = tree.lookup(`${QUOTA_PATH}${prefix}/${znode}`);
   return node < 0 ? undefined : parseQuota(tree.data(node));

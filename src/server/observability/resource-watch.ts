@@ -13,7 +13,7 @@ import { DAY_MS, HOUR_MS } from "../../monitor/health/units.ts";
 import type { Expiry } from "../../transport/tls/expiries.ts";
 import type { ServerContext } from "../server-context.ts";
 import { repeat } from "../timers.ts";
-import { type QuotaUsage, quotaUsages } from "./quota-gauges.ts";
+import { hardQuotaPaths, type QuotaUsage, quotaUsages } from "./quota-gauges.ts";
 
 const INTERVAL_MS = 5000;
 /** The disk watch and the memory guard log these conditions as they arise. */
@@ -65,6 +65,7 @@ export class ResourceWatch {
       tls_reload_failing: () => Number(this.#failedReloads().length > 0),
       fullest_quota_percent: () =>
         quotaUsages(machine().database.tree).reduce((most, each) => Math.max(most, percentOf(each)), 0),
+      unenforced_quotas: () => this.#unenforcedQuotas().length,
       child_list_limit_percent: () => Math.max(0, ...this.#childLists().map(([, percent]) => percent)),
       high_sequence_counter: () => machine().database.tree.highSequenceCounter,
       container_backlog: () => machine().overdueContainers,
@@ -146,9 +147,15 @@ export class ResourceWatch {
           name: `${nameOf(each.path)} (${each.used} of ${each.limit} ${each.unit})`,
           value: percentOf(each),
         })),
+      unenforced_quotas: this.#unenforcedQuotas().map((path) => ({ name: nameOf(path), value: 1 })),
       child_list_limit_percent: this.#childLists().map(named),
       high_sequence_counter: tree.highCounters().map(named),
     };
+  }
+
+  #unenforcedQuotas(): string[] {
+    const { config, machine } = this.#context;
+    return config.tree.enforcesQuota ? [] : hardQuotaPaths(machine().database.tree);
   }
 
   #childLists(): [parent: NodeRef, percent: number][] {

@@ -317,6 +317,7 @@ it("alerts fire for edited metrics of a real server", async () => {
       ClientCertificateExpiring: { client_certificate_expiry_time: soon, client_certificate_warning_time: 1 },
       TlsReloadFailing: { tls_reload_failing: 1 },
       FullestQuotaAlmostUsed: { fullest_quota_percent: 91 },
+      QuotaNotEnforced: { unenforced_quotas: 1 },
       ProcessMemoryLow: { memory_shortage: 1 },
       ThreadSaturated: { io_threads: 0, main_thread_load: 0.9, idle_processors: 3 },
       ConnectionsWaiting: { recent_connection_wait_ms: 2001 },

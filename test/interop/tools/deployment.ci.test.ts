@@ -29,7 +29,8 @@ test("the defaults are those of the official image, and files that exist are kep
   const defaults =
     "1 | dataDir=/data | dataLogDir=/datalog | tickTime=2000 | initLimit=5 | syncLimit=2 | " +
     "autopurge.snapRetainCount=3 | autopurge.purgeInterval=0 | maxClientCnxns=60 | standaloneEnabled=true | " +
-    "admin.enableServer=true | admin.snapshot.enabled=false | admin.restore.enabled=false | server.1=localhost:2888:3888;2181";
+    "admin.enableServer=true | admin.snapshot.enabled=false | admin.restore.enabled=false | " +
+    "enforceQuota=true | server.1=localhost:2888:3888;2181";
   expect(settingsOf("plain", {})).toBe(defaults);
   expect(settingsOf("plain", { ZOO_MY_ID: "2", ZOO_TICK_TIME: "1" })).toBe(defaults);
   expect(image.run("plain", { ZOO_MY_ID: "2" }, "menagerie", "check")).toMatchObject({
@@ -51,6 +52,13 @@ test.each<[Variables, string]>([
   expect([...found].map(([, command, value]) => `${command}=${value}`).join(" ")).toBe(expected);
 });
 
+test.each<[Variables, string[]]>([
+  [{ ZOO_CFG_EXTRA: "enforceQuota=false" }, ["enforceQuota=false"]],
+  [{ JVMFLAGS: "-Dzookeeper.enforceQuota=false" }, []],
+])("with %j, zoo.cfg does not turn quotas on", (variables, expected) => {
+  expect(settingsOf(randomUUID(), variables).match(/enforceQuota=\w+/g) ?? []).toEqual(expected);
+});
+
 test("every variable reaches its setting", () => {
   const variables = {
     ZOO_MY_ID: "7",
@@ -70,7 +78,7 @@ test("every variable reaches its setting", () => {
     "7 | dataDir=/data | dataLogDir=/datalog | tickTime=11 | initLimit=12 | syncLimit=13 | " +
       "autopurge.snapRetainCount=14 | autopurge.purgeInterval=15 | maxClientCnxns=16 | standaloneEnabled=false | " +
       "admin.enableServer=False | admin.snapshot.enabled=false | admin.restore.enabled=false | " +
-      "server.7=[::1]:1:2;3 | server.8=b:1:2;3 | 4lw.commands.whitelist=srvr, * | " +
+      "enforceQuota=true | server.7=[::1]:1:2;3 | server.8=b:1:2;3 | 4lw.commands.whitelist=srvr, * | " +
       "a=* | b=$HOME",
   );
 });

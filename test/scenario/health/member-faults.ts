@@ -448,6 +448,7 @@ const EDITED: Faults = {
     app_quota_count_limit_per_namespace: 100,
     app_quota_count_usage_per_namespace: 91,
   }),
+  "quota-not-enforced": edited("follower", { zk_unenforced_quotas: 1 }),
   "process-memory-low": edited("follower", { zk_memory_shortage: 1 }),
   "connections-waiting": edited("follower", { zk_recent_connection_wait_ms: 2001 }),
   "io-threads-recommended": withGauges({ io_threads: 0, main_thread_load: 0.9, idle_processors: 3 }),

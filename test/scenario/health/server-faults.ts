@@ -174,6 +174,14 @@ const FAULTS: Record<string, Fault> = {
       return () => zk.set("/app/full", "");
     },
   },
+  "quota-not-enforced": {
+    text: "The hard quota of /app is not enforced",
+    async provoke({ zk }) {
+      const limits = "/zookeeper/quota/app/zookeeper_limits";
+      await zk.createAll(limits, { data: "count=-1,bytes=-1=;countHardLimit=1000" });
+      return () => zk.set(limits, "count=1000,bytes=-1");
+    },
+  },
   "process-memory-low": {
     text: "short of memory",
     async provoke() {

@@ -82,6 +82,7 @@ async function quickstart(options: ServerFlags, flags: readonly string[]): Promi
     "log.threshold": "WARN",
     ...(/^(localhost|127(\.\d+){3}|::1)$/.test(address) && LOCAL_SETTINGS),
     answerOversizeRequests: "true",
+    enforceQuota: "true",
   };
   // An entry overrides a system property, as in zoo.cfg, so leave out the defaults that the user has set with -D.
   const isProperty = (key: string) => flags.some((flag) => flag.startsWith(`-Dzookeeper.${key}=`));

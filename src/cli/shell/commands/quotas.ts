@@ -2,6 +2,7 @@
 
 import {
   createQuota,
+  isQuotaEnforced,
   limitsPath,
   limitsText,
   quotaAbove,
@@ -58,6 +59,11 @@ export const setQuota: ShellCommand = {
     if (path === "/") throw new CliError("Path must not end with / character");
     await rejectNested(context.client, path);
     const limits = await write(context, path, change);
+    const isHard = Math.max(limits.countHardLimit, limits.byteHardLimit) >= 0;
+    if (isHard && (await isQuotaEnforced(context.client, path)) === false)
+      context.err(
+        "Warning: This server does not enforce quotas, so the limit rejects nothing. Set enforceQuota=true on all servers.",
+      );
     return { path, limits };
   },
 };

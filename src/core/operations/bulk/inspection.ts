@@ -68,6 +68,7 @@ function policiesOf(context: ReadContext, path: string): SubtreePolicy[] {
       restrictsReads: false,
       restrictsWrites: false,
       deniesWrites: false,
+      isEnforced: context.options.enforcesQuota,
     });
   }
   return policies;

@@ -4,6 +4,7 @@
 import { ErrorCode } from "../../../protocol/error-code.ts";
 import { JuteError, JuteReader } from "../../../protocol/jute-reader.ts";
 import { OpCode } from "../../../protocol/opcode.ts";
+import { QUOTA_PATH } from "../../../protocol/path.ts";
 import { isRulePath } from "../../../protocol/rules.ts";
 import type { SessionId } from "../../../protocol/session-id.ts";
 import type { TxnBody } from "../../../protocol/txn.ts";
@@ -15,6 +16,7 @@ import { TxnGrowth } from "../../memory/txn-growth.ts";
 import type { PrepareContext, ReconfigHandler, WriteOperation } from "../../operations/operation.ts";
 import type { DataTree } from "../../tree/data-tree.ts";
 import { DIGEST_VERSION } from "../../tree/digest.ts";
+import { isInSubtree } from "../../tree/subtree-counter.ts";
 import { namespaceOf } from "../accounting/server-stats.ts";
 import { REQUEST_HEADER_BYTES, type Request } from "../connections/connection.ts";
 import type { Context } from "../context.ts";
@@ -152,7 +154,18 @@ export class Prepare implements Stage, PrepareContext {
   mayWrite(path: string): boolean {
     const { rules } = this.#context;
     if (isRulePath(path)) return rules.managesRules(this.ids);
+    if (this.#isReservedQuota(path)) return false;
     return !rules.current.deniesWrites || this.#access.may("write", path, this.#count);
+  }
+
+  /** ACLs cannot protect quotas, because every shell creates their znodes with an open one. */
+  #isReservedQuota(path: string): boolean {
+    const { options, rules } = this.#context;
+    return (
+      options.initialAdministrator !== undefined &&
+      isInSubtree(path, QUOTA_PATH) &&
+      !rules.managesRules(this.ids)
+    );
   }
 
   mayDelete(path: string): boolean {
@@ -163,6 +176,7 @@ export class Prepare implements Stage, PrepareContext {
   mayWriteAll(top: string): boolean {
     const { rules } = this.#context;
     if (isRulePath(top)) return rules.managesRules(this.ids);
+    if (this.#isReservedQuota(top)) return false;
     return !rules.current.deniesWrites || this.#access.mayWriteAll(top, this.#count);
   }
 

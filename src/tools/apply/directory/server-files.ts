@@ -16,6 +16,9 @@ request_throttler.shutdownTimeout=30000
 
 # The certificate with this subject can only read metrics.
 ssl.metricsOnlySubject=CN=prometheus
+
+# Without this, a hard quota rejects nothing.
+enforceQuota=true
 `;
 
 /** The settings that `init` has written in every release. */

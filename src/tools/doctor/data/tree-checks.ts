@@ -164,11 +164,7 @@ export const TREE_CHECKS: readonly Check<TreeFacts>[] = [
       quotasOf(tree).map(({ path, limits }) => limits === undefined && `The quota of ${path} is malformed.`),
   },
   {
-    id: "quota-not-enforced",
-    level: "warning",
-    when: "There is a hard quota, but enforceQuota is off.",
-    meaning: "The quota refuses nothing.",
-    fix: "Set enforceQuota=true on all servers.",
+    ...condition("quota-not-enforced"),
     find: ({ tree, config }) =>
       config?.tree.enforcesQuota === false &&
       quotasOf(tree).map(

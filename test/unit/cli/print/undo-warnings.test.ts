@@ -11,8 +11,7 @@ import { creating } from "../../../support/history/undo-steps.ts";
 import { replace } from "../../../support/replace.ts";
 
 const world = actionWorld();
-async function undo(options: object, lines: object[]) {
-  const { printed, output } = recordedOutput();
+async function undo(options: object, lines: object[], { printed, output } = recordedOutput()) {
   const context = historicalContext({
     async *sendQuery() {
       yield* lines;
@@ -33,9 +32,10 @@ test.each([{ yes: true }, { dryRun: true }])(
     });
     await world.zk.createAll(`/zookeeper/quota${root}/zookeeper_stats`, { data: "count=1,bytes=0" });
     replace(Client.prototype, "batches", (operations: unknown[]) => [operations.slice(0, 1)]);
-    expect((await undo(options, [creating(`${root}/a`), creating(`${root}/b`)])).err).toContain(
-      "With enforceQuota, the undo may stop",
-    );
+    const recorded = recordedOutput();
+    const undoing = undo(options, [creating(`${root}/a`), creating(`${root}/b`)], recorded);
+    await (options.yes ? expect(undoing).rejects.toThrow("QUOTAEXCEEDED") : undoing);
+    expect(recorded.printed.err).toContain("With enforceQuota, the undo may stop");
   },
 );
 

@@ -105,6 +105,7 @@ function configText(directory: string, lines: readonly string[]): string {
     // Run even a single server as an ensemble, so that more servers can be added later.
     "standaloneEnabled=false",
     "answerOversizeRequests=true",
+    "enforceQuota=true",
     "4lw.commands.whitelist=*",
     // Without this, a member that has missed many writes gets a snapshot, which ends its history.
     "history.keep=7d,2GiB",

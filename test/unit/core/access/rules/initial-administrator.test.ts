@@ -1,8 +1,10 @@
 import { expect, it } from "vitest";
 import { ErrorCode } from "../../../../../src/protocol/error-code.ts";
 import { OpCode } from "../../../../../src/protocol/opcode.ts";
-import { zk } from "../../../../support/core/core-client.ts";
-import { CoreHarness, OPEN_ACL } from "../../../../support/core/core-harness.ts";
+import { buffer, int, ustring } from "../../../../../src/protocol/record.ts";
+import { bytes, zk } from "../../../../support/core/core-client.ts";
+import { CoreHarness, encode, OPEN_ACL } from "../../../../support/core/core-harness.ts";
+import { becomeAdministrator, logIn } from "../../../../support/core/rule-fixture.ts";
 
 const server = { initialAdministrator: "CN=admin", auth: { x509Enabled: true } };
 
@@ -28,4 +30,23 @@ it("reports a subject that nobody could log in as, and locks nobody out", () => 
   const harness = new CoreHarness({ server: { ...server, auth: { x509Enabled: false } } });
   expect(harness.eventsOf("initialAdministrator")).toMatchObject([{ isValid: false }]);
   expect(harness.log).toEqual([]);
+});
+
+it.each([
+  [server, ErrorCode.NOAUTH],
+  [{}, ErrorCode.OK],
+])("with %j, another client's change of a quota gives %i", (options, expected) => {
+  const harness = new CoreHarness();
+  becomeAdministrator(harness.connect());
+  const restarted = harness.restart({ server: options });
+  const [admin, team] = [logIn(restarted.connect(), "root"), restarted.connect()];
+  const [top, limits] = ["/zookeeper/quota/a", "/zookeeper/quota/a/zookeeper_limits"];
+  for (const path of [top, limits]) zk.created(admin, path);
+  expect([
+    team.call(OpCode.create, zk.createBody("/zookeeper/quota/b")).err,
+    team.call(OpCode.setData, encode(ustring, limits, buffer, bytes("count=9"), int, -1)).err,
+    zk.setAcl(team, "/zookeeper/quota", OPEN_ACL),
+    team.call(OpCode.delete, encode(ustring, limits, int, -1)).err,
+    team.call(OpCode.removeRecursive, encode(ustring, top, int, 10)).err,
+  ]).toEqual(Array(5).fill(expected));
 });

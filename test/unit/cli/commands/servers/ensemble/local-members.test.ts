@@ -30,6 +30,7 @@ test("a new member has the settings that the tools need", () => {
       "history.admitAllClients=true",
       "history.keep=7d,2GiB",
       "answerOversizeRequests=true",
+      "enforceQuota=true",
       "4lw.commands.whitelist=*",
     ]),
   );
