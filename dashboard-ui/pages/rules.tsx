@@ -19,6 +19,8 @@ export function RulesPage() {
   /** The text with which the dialog for a new rule has been opened. */
   const adding = useSignal<string | null>(null);
   const changing = useSignal<Change | null>(null);
+  /** The warnings about the rule that the visitor has just added. */
+  const lastWarnings = useSignal<readonly string[]>([]);
   const addButton = (label: string, rule: string) =>
     mayWrite.value && (
       <button type="button" class={rule === "" ? "primary" : ""} onClick={() => (adding.value = rule)}>
@@ -34,9 +36,9 @@ export function RulesPage() {
       <Loaded polled={polled}>
         {({ rules, suggestions, warnings, countedOn }) => (
           <>
-            {warnings.map((text) => (
+            {[...new Set([...warnings, ...lastWarnings.value])].map((text) => (
               <Notice key={text} tone="warn">
-                {text}
+                {withCommands(text)}
               </Notice>
             ))}
             {countedOn !== null && (
@@ -55,7 +57,7 @@ export function RulesPage() {
                     <RuleRow
                       key={rule.znode ?? at}
                       rule={rule}
-                      onChange={(change) => (changing.value = change)}
+                      onChange={(change) => ([changing.value, lastWarnings.value] = [change, []])}
                     />
                   ))}
                 </Table>
@@ -85,7 +87,11 @@ export function RulesPage() {
         )}
       </Loaded>
       {adding.value !== null && (
-        <AddRuleDialog suggested={adding.value} onClose={() => (adding.value = null)} />
+        <AddRuleDialog
+          suggested={adding.value}
+          onAdded={(warnings) => (lastWarnings.value = warnings)}
+          onClose={() => (adding.value = null)}
+        />
       )}
       {changing.value && <ChangeRuleDialog {...changing.value} onClose={() => (changing.value = null)} />}
     </Page>

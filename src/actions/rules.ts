@@ -88,9 +88,9 @@ export async function addRule(
     else await tolerating("NODEEXISTS", client.create(RULES_PATH, { acl: listable }));
     for (const path of expired) await tolerating("NONODE", client.delete(path));
     const create = op.create(`${RULES_PATH}/${RULE_PREFIX}`, { data, acl, mode: "persistent-sequential" });
-    const results = await client.multi(
-      replaced === undefined ? [create] : [op.delete(replaced.znode!), create],
-    );
+    const results = await client
+      .multi(replaced === undefined ? [create] : [op.delete(replaced.znode!), create])
+      .catch((error) => Promise.reject(replaced && isCode(error, "NONODE") ? noRule(replaced.id) : error));
     return String(Number((results.at(-1) as { path: string }).path.slice(-10)));
   });
 }
@@ -111,10 +111,14 @@ export async function removeRules(client: Client, ids: readonly string[]): Promi
   return rules;
 }
 
-function storedRule({ rules }: RulesReport, id: string): RuleStatus {
+function noRule(id: string): ActionError {
+  return new ActionError(`There is no rule ${id}. See \`menagerie rule list\`.`, "NONODE");
+}
+
+/** The rule with this id, which must be one that a client can change. @throws ActionError */
+export function storedRule({ rules }: RulesReport, id: string): RuleStatus {
   const rule = rules.find((each) => each.id === id);
-  if (rule === undefined)
-    throw new ActionError(`There is no rule ${id}. See \`menagerie rule list\`.`, "NONODE");
+  if (rule === undefined) throw noRule(id);
   if (rule.znode !== null) return rule;
   throw new ActionError(
     `Rule ${id} is in one server's clientLimits. Change that option, or call set_client_limits.`,
@@ -178,6 +182,7 @@ export function mergeReports(reports: readonly RulesReport[]): RuleStatus[] {
     return {
       ...rule,
       selectsNothing,
+      connected: undefined,
       count,
       clients: [...clients.values()].sort((a, b) => b.count - a.count),
     };

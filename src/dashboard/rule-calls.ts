@@ -1,9 +1,11 @@
 import {
   addRule,
   currentRules,
+  enforceRule,
   mergeReports,
   readWriters,
   ruleWarnings,
+  storedRule,
   suggestRules,
 } from "../actions/rules.ts";
 import { wallMs } from "../base/real-time.ts";
@@ -11,6 +13,7 @@ import { parseRule, RuleError } from "../core/access/rules/rule.ts";
 import { ignoreFailure, queryCommand } from "../monitor/commands.ts";
 import { isServing } from "../monitor/health-rules.ts";
 import { coverageWarning, membersWithoutRules } from "../monitor/rule-coverage.ts";
+import { LOCKOUT_ADVICE, lockouts, unknownClients } from "../monitor/rule-review.ts";
 import type { RulesReport, SubtreeWriters } from "../protocol/rules.ts";
 import { ARGUMENTS } from "./call-arguments.ts";
 import { CallRejectedError } from "./failure.ts";
@@ -22,16 +25,13 @@ export async function readRulesPage(call: PageCall): Promise<Responses["rules"]>
   const client = await call.client();
   // This fails unless the visitor is an administrator, so it must come before the other members are asked.
   const report = await currentRules(client);
-  const [writers = [], members] = await Promise.all([readWriters(client), call.ensemble.monitors()]);
-  const others = await otherReports(call, report);
-  const reports = [report, ...others.map(({ rules }): RulesReport => JSON.parse(rules))];
-  const allWriters = [
-    ...writers,
-    ...others.flatMap((response): SubtreeWriters[] => JSON.parse(response.writers)),
-  ];
+  const [{ reports, writers }, members] = await Promise.all([
+    allReports(call, report),
+    call.ensemble.monitors(),
+  ]);
   return {
     rules: mergeReports(reports),
-    suggestions: suggestRules(allWriters, report.rules),
+    suggestions: suggestRules(writers, report.rules),
     countedOn: reports.length < members.length ? reports.map(({ serverId }) => serverId) : null,
     warnings: [...(await coverageWarnings(call)), ...ruleWarnings(reports)],
   };
@@ -39,7 +39,7 @@ export async function readRulesPage(call: PageCall): Promise<Responses["rules"]>
 
 /** Adds a rule for the visitor. */
 export async function addRuleOfPage(call: PageCall): Promise<Responses["addRule"]> {
-  const { rule, mode, expiresInMs, comment } = call.validate(ARGUMENTS.addRule);
+  const { rule, mode, expiresInMs, comment, force } = call.validate(ARGUMENTS.addRule);
   try {
     parseRule(rule);
   } catch (error) {
@@ -47,17 +47,54 @@ export async function addRuleOfPage(call: PageCall): Promise<Responses["addRule"
     throw new CallRejectedError("BADARGUMENTS", `Nothing was changed: ${error.message}.`);
   }
   const client = await call.client();
+  const text = rule.trim().replace(/\s+/g, " ");
+  const lockedOut = lockouts(text, (await currentRules(client)).rules);
+  if (mode === "enforced" && !force) rejectLockouts(lockedOut);
   const id = await addRule(client, {
-    rule: rule.trim().replace(/\s+/g, " "),
+    rule: text,
     reportOnly: mode === "report-only" ? true : undefined,
     expires: expiresInMs === undefined ? undefined : Math.round(wallMs() + expiresInMs),
     comment: comment === "" ? undefined : comment,
   });
-  const report = await currentRules(client);
-  const others = (await otherReports(call, report)).map(({ rules }): RulesReport => JSON.parse(rules));
+  const { reports, writers } = await allReports(call, await currentRules(client));
   return {
     id,
-    warnings: [...(await coverageWarnings(call)), ...ruleWarnings([report, ...others], id)],
+    warnings: [
+      ...(await coverageWarnings(call)),
+      ...(mode === "enforced" ? [] : lockedOut),
+      ...ruleWarnings(reports, id),
+      ...unknownClients(id, reports, writers),
+    ],
+  };
+}
+
+/** Enforces a report-only rule for the visitor. */
+export async function enforceRuleOfPage(call: PageCall): Promise<Responses["enforceRule"]> {
+  const { id, force } = call.validate(ARGUMENTS.enforceRule);
+  const client = await call.client();
+  const report = await currentRules(client);
+  const { rule, source, reportOnly } = storedRule(report, id);
+  if (reportOnly && !force) rejectLockouts(lockouts(source ?? rule, report.rules));
+  return enforceRule(client, id);
+}
+
+function rejectLockouts(lockedOut: readonly string[]): void {
+  if (lockedOut.length > 0)
+    throw new CallRejectedError("LOCKOUT", ["Nothing was changed.", ...lockedOut, LOCKOUT_ADVICE].join(" "));
+}
+
+/** The visitor's own report with those of the other members, and the writers that any of them has seen. */
+async function allReports(
+  call: PageCall,
+  report: RulesReport,
+): Promise<{ reports: RulesReport[]; writers: SubtreeWriters[] }> {
+  const [own = [], others] = await Promise.all([
+    readWriters(await call.client()),
+    otherReports(call, report),
+  ]);
+  return {
+    reports: [report, ...others.map(({ rules }): RulesReport => JSON.parse(rules))],
+    writers: [...own, ...others.flatMap(({ writers }): SubtreeWriters[] => JSON.parse(writers))],
   };
 }
 

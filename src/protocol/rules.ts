@@ -71,6 +71,8 @@ export interface RuleStatus extends Omit<StoredRule, "by"> {
   readonly problem?: string | undefined;
   /** Whether its subtree does not exist, or it selects no client of this member. Only the newest rules are checked. */
   readonly selectsNothing?: true | undefined;
+  /** The clients that it admits by their login, and that are connected to this member. The same rules are checked. */
+  readonly connected?: readonly string[] | undefined;
   readonly count: number;
   readonly clients: readonly RuleClient[];
 }

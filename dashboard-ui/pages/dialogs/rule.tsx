@@ -5,7 +5,7 @@ import { Check, Field } from "../../components/controls.tsx";
 import { Dialog } from "../../components/dialog.tsx";
 import { Text } from "../../components/links.tsx";
 import { Notice } from "../../components/states.tsx";
-import { call } from "../../state/api.ts";
+import { call, failureOf } from "../../state/api.ts";
 import { plural } from "../../values/format.ts";
 
 const EXAMPLES = [
@@ -15,19 +15,43 @@ const EXAMPLES = [
   ["subtree /secrets read=sasl:vault", "lets only vault read and write there"],
 ] as const;
 
+/** Once a rule has been rejected because it would lock clients out, the visitor can confirm that for this very rule. */
+function useLockoutConsent(text: string) {
+  const rejected = useSignal<string | null>(null);
+  const isForced = useSignal(false);
+  const isAsked = rejected.value === text;
+  return {
+    checkbox: isAsked && <Check label="Lock those clients out" isOn={isForced} />,
+    send: <T,>(request: (force: boolean) => Promise<T>): Promise<T> =>
+      request(isAsked && isForced.value).catch((error) => {
+        if (failureOf(error).code === "LOCKOUT") [rejected.value, isForced.value] = [text, false];
+        throw error;
+      }),
+  };
+}
+
 /** Adds a rule. One that was suggested starts in report-only mode. */
-export function AddRuleDialog({ suggested, onClose }: { suggested: string; onClose(): void }) {
+export function AddRuleDialog(props: {
+  suggested: string;
+  onAdded(warnings: readonly string[]): void;
+  onClose(): void;
+}) {
+  const { suggested, onAdded, onClose } = props;
   const rule = useSignal(suggested);
   const expiry = useSignal("");
   const comment = useSignal("");
   const isReportOnly = useSignal(suggested !== "");
+  const consent = useLockoutConsent(rule.value);
   const add = async () => {
     const duration = expiry.value.trim();
     const expiresInMs = duration === "" ? undefined : parseDuration(duration);
     if (duration !== "" && !(expiresInMs! >= 1000))
       throw new Error("Expires after: enter a duration such as 15m or 2h, or leave it empty.");
     const mode = isReportOnly.value ? "report-only" : "enforced";
-    await call("addRule", { rule: rule.value, mode, expiresInMs, comment: comment.value });
+    const { warnings } = await consent.send((force) =>
+      call("addRule", { rule: rule.value, mode, expiresInMs, comment: comment.value, force }),
+    );
+    onAdded(warnings);
     return "close" as const;
   };
   return (
@@ -52,6 +76,7 @@ export function AddRuleDialog({ suggested, onClose }: { suggested: string; onClo
         <Field label="Comment" text={comment} />
       </div>
       <Check label="Report only: count what it would reject, and reject nothing" isOn={isReportOnly} />
+      {consent.checkbox}
     </Dialog>
   );
 }
@@ -59,8 +84,12 @@ export function AddRuleDialog({ suggested, onClose }: { suggested: string; onClo
 /** Confirms that a rule is to be enforced or removed. */
 export function ChangeRuleDialog(props: { change: "Enforce" | "Remove"; rule: RuleStatus; onClose(): void }) {
   const { change, rule, onClose } = props;
-  const submit = () =>
-    call(change === "Enforce" ? "enforceRule" : "removeRule", { id: rule.id }).then(() => "close" as const);
+  const consent = useLockoutConsent(rule.rule);
+  const submit = async () => {
+    if (change === "Enforce") await consent.send((force) => call("enforceRule", { id: rule.id, force }));
+    else await call("removeRule", { id: rule.id });
+    return "close" as const;
+  };
   return (
     <Dialog
       title={`${change} rule ${rule.id}?`}
@@ -83,6 +112,7 @@ export function ChangeRuleDialog(props: { change: "Enforce" | "Remove"; rule: Ru
           removing it shows those earlier values to every client that their ACLs admit.
         </Notice>
       )}
+      {consent.checkbox}
     </Dialog>
   );
 }

@@ -1,11 +1,22 @@
 import type { RuleFlags } from "../commands/rule/rule-commands.ts";
-import { defineCommand } from "../frame/definition.ts";
+import { defineCommand, type FlagDefinition } from "../frame/definition.ts";
 import { SESSION_FLAGS } from "../frame/flags.ts";
 import { seconds } from "../frame/values.ts";
 
 const load = () => import("../commands/rule/rule-commands.ts");
 
 const TEN_YEARS_S = 3650 * 86_400;
+
+const EXPIRES_FLAG: FlagDefinition = {
+  syntax: "--expires <duration>",
+  description: "end the rule after this time, such as 15m",
+  parse: seconds(1, TEN_YEARS_S),
+};
+const COMMENT_FLAG: FlagDefinition = { syntax: "--comment <text>", description: "the reason for the rule" };
+const FORCE_FLAG: FlagDefinition = {
+  syntax: "--force",
+  description: "enforce the rule even if it locks out the clients of another rule",
+};
 
 const add = defineCommand<RuleFlags>({
   name: "add",
@@ -18,12 +29,9 @@ const add = defineCommand<RuleFlags>({
   args: [{ syntax: "<rule...>", description: "the selector and the effect" }],
   flags: [
     { syntax: "--report-only", description: "only count and name what the rule would delay or reject" },
-    {
-      syntax: "--expires <duration>",
-      description: "end the rule after this time, such as 15m",
-      parse: seconds(1, TEN_YEARS_S),
-    },
-    { syntax: "--comment <text>", description: "the reason for the rule" },
+    EXPIRES_FLAG,
+    COMMENT_FLAG,
+    FORCE_FLAG,
     ...SESSION_FLAGS,
   ],
   examples: [
@@ -32,6 +40,21 @@ const add = defineCommand<RuleFlags>({
     "menagerie rule add subtree /kafka write=x509:CN=kafka --report-only",
   ],
   run: async (invocation) => (await load()).add(invocation),
+});
+
+const replace = defineCommand<RuleFlags>({
+  name: "replace",
+  summary: "replace a rule in one step, for example to admit another client",
+  details:
+    "Every request meets either the old rule or the new one. The new rule gets a new id. It keeps the old " +
+    "rule's mode, and its expiry and comment unless you set them.",
+  args: [
+    { syntax: "<id>", description: "the id of the old rule" },
+    { syntax: "<rule...>", description: "the selector and the effect of the new one" },
+  ],
+  flags: [EXPIRES_FLAG, COMMENT_FLAG, FORCE_FLAG, ...SESSION_FLAGS],
+  examples: ["menagerie rule replace 3 subtree /kafka write=x509:kafka write=x509:kafka-2"],
+  run: async (invocation) => (await load()).replace(invocation),
 });
 
 const list = defineCommand<RuleFlags>({
@@ -46,7 +69,7 @@ const enforce = defineCommand<RuleFlags>({
   name: "enforce",
   summary: "replace a report-only rule with one that is enforced",
   args: [{ syntax: "<id>", description: "the id of the rule" }],
-  flags: SESSION_FLAGS,
+  flags: [FORCE_FLAG, ...SESSION_FLAGS],
   examples: ["menagerie rule enforce 3"],
   run: async (invocation) => (await load()).enforce(invocation),
 });
@@ -79,5 +102,5 @@ export const rule = defineCommand({
     "Only an administrator can see and change the rules, and they never apply to one. Each command warns " +
     "about members that do not enforce them.",
   examples: ["menagerie rule list", "menagerie rule add address 10.0.0.7 block"],
-  subcommands: [add, list, enforce, remove, suggest],
+  subcommands: [add, replace, list, enforce, remove, suggest],
 });

@@ -23,7 +23,6 @@ describe.each([
   "find /a --older-than 12h --delete --dry-run",
   "find /a --newer-than 12h",
   "apps /a",
-  "rule add --report-only --expires 30d address 192.0.2.1 block --auth ann:s3cr3t",
 ])("%s", (line) => {
   test.each([
     [-24.5 * HOUR_MS, "24 h ahead of"],
@@ -64,3 +63,16 @@ test.each([
   });
   expect(await at.zk.exists("/a/b")).not.toBeNull();
 });
+
+test.each([
+  [-24 * HOUR_MS, 1, 0],
+  [4000, 0, 1],
+])(
+  "with a clock that is off by %d ms, a rule with an expiry exits with %d",
+  async (offsetMs, code, count) => {
+    const at = await serverAhead(offsetMs);
+    const rule = (line: string) => at.menagerie("rule", ...line.split(" "), "--auth", "ann:s3cr3t");
+    expect((await rule("add --expires 30d address 192.0.2.1 block")).code).toBe(code);
+    expect(JSON.parse((await rule("list --json")).out).rules).toHaveLength(count);
+  },
+);

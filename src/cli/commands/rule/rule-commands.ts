@@ -6,20 +6,22 @@ import {
   readWriters,
   removeRules,
   ruleWarnings,
+  storedRule,
   suggestRules,
 } from "../../../actions/rules.ts";
 import { wallMs } from "../../../base/real-time.ts";
 import { counted, shellWord } from "../../../base/text.ts";
-import { isNamed } from "../../../core/access/rules/client-access.ts";
 import { parseRule, RuleError } from "../../../core/access/rules/rule.ts";
+import { LOCKOUT_ADVICE, lockouts, openedHistory, unknownClients } from "../../../monitor/rule-review.ts";
 import { authoritiesText } from "../../../protocol/rule-authorities.ts";
-import type { RuleStatus, RulesReport } from "../../../protocol/rules.ts";
+import type { RuleStatus, RulesReport, SubtreeWriters } from "../../../protocol/rules.ts";
 import { printable } from "../../../tools/printable.ts";
 import { formatTable } from "../../../tools/table.ts";
 import { CliError, CliExit } from "../../frame/cli-error.ts";
 import type { Invocation } from "../../frame/definition.ts";
 import type { SessionFlags } from "../../frame/flags.ts";
 import { printResult } from "../../print/output.ts";
+import { wrongClock } from "../../session/clock-warning.ts";
 import { type MemberSessions, withMemberSessions } from "./member-sessions.ts";
 
 /** The flags of `menagerie rule`. */
@@ -28,6 +30,7 @@ export interface RuleFlags extends SessionFlags {
   /** In seconds. */
   readonly expires?: number;
   readonly comment?: string;
+  readonly force?: boolean;
 }
 
 type RuleInvocation = Invocation<RuleFlags>;
@@ -43,32 +46,58 @@ const CLIENTS_SHOWN = 10;
 
 /** `menagerie rule add`. */
 export function add(invocation: RuleInvocation): Promise<number> {
-  const { args, flags } = invocation;
+  return store(invocation, invocation.args);
+}
+
+/** `menagerie rule replace`. */
+export function replace(invocation: RuleInvocation): Promise<number> {
+  const [id, ...words] = invocation.args;
+  return store(invocation, words, id);
+}
+
+/** A replacement keeps the mode, the expiry and the comment that the flags do not set. */
+function store(invocation: RuleInvocation, words: readonly string[], replacedId?: string): Promise<number> {
+  const { flags } = invocation;
   // With several arguments, the shell's quotes keep a name with spaces together.
-  const text =
-    args.length === 1 ? args[0]! : args.map((arg) => arg.replace(/\s/g, encodeURIComponent)).join(" ");
-  checkSyntax(text);
+  const written =
+    words.length === 1 ? words[0]! : words.map((word) => word.replace(/\s/g, encodeURIComponent)).join(" ");
+  checkSyntax(written);
+  const text = written.trim().replace(/\s+/g, " ");
   return run(invocation, async (sessions) => {
-    const id = await addRule(sessions.clients[0]!, {
-      rule: text.trim().replace(/\s+/g, " "),
-      reportOnly: flags.reportOnly,
-      expires: flags.expires === undefined ? undefined : Math.round(wallMs() + flags.expires * 1000),
-      comment: flags.comment,
-    });
-    const result = await added(sessions, id);
-    const warning = flags.expires === undefined ? undefined : await sessions.clockWarning();
-    return warning === undefined ? result : { ...result, warnings: [warning, ...(result.warnings ?? [])] };
+    const clock = flags.expires === undefined ? undefined : await sessions.clockWarning();
+    if (clock !== undefined) throw wrongClock(clock);
+    const client = sessions.clients[0]!;
+    const report = await currentRules(client);
+    const old = replacedId === undefined ? undefined : storedRule(report, replacedId);
+    const reportOnly = flags.reportOnly ?? old?.reportOnly;
+    const lockedOut = lockouts(text, report.rules, replacedId);
+    if (!reportOnly) requireConsent(lockedOut, flags);
+    const expires = flags.expires === undefined ? old?.expires : Math.round(wallMs() + flags.expires * 1000);
+    const comment = flags.comment ?? old?.comment;
+    const id = await addRule(client, { rule: text, reportOnly, expires, comment }, old);
+    const result = await added(sessions, id, old);
+    return { ...result, warnings: [...(reportOnly ? lockedOut : []), ...(result.warnings ?? [])] };
   });
 }
 
 /** `menagerie rule enforce`. */
 export function enforce(invocation: RuleInvocation): Promise<number> {
-  return run(invocation, async (sessions) =>
-    added(sessions, await enforceRule(sessions.clients[0]!, invocation.args[0]!)),
-  );
+  return run(invocation, async (sessions) => {
+    const client = sessions.clients[0]!;
+    const report = await currentRules(client);
+    const { id, rule, source, reportOnly } = storedRule(report, invocation.args[0]!);
+    if (reportOnly) requireConsent(lockouts(source ?? rule, report.rules), invocation.flags);
+    return added(sessions, await enforceRule(client, id));
+  });
 }
 
-async function added(sessions: MemberSessions, id: string): Promise<Result> {
+function requireConsent(lockedOut: readonly string[], { force }: RuleFlags): void {
+  if (lockedOut.length === 0 || force) return;
+  const lines = ["Nothing was changed.", ...lockedOut, `${LOCKOUT_ADVICE} To lock them out, add --force.`];
+  throw new CliError(lines.map(printable).join("\n"), CliExit.failed, "LOCKOUT");
+}
+
+async function added(sessions: MemberSessions, id: string, replaced?: RuleStatus): Promise<Result> {
   const reports = await reportsOf(sessions);
   const status = reports.flatMap(({ rules }) => rules).find((each) => each.id === id);
   if (status === undefined)
@@ -81,36 +110,25 @@ async function added(sessions: MemberSessions, id: string): Promise<Result> {
   const mode = status.reportOnly ? "reports" : "is enforced";
   const until = status.expires === undefined ? "" : ` until ${timeText(status.expires)}`;
   const next = `See what it matches with \`menagerie rule list\`, then run \`menagerie rule enforce ${id}\`.`;
+  const writers = status.effect === "restrict" ? await writersOf(sessions) : [];
   return {
-    json: { ...status, servers, ...reports[0]!.authorities },
+    json: { ...status, connected: undefined, replaced: replaced?.id, servers, ...reports[0]!.authorities },
     lines: [
+      ...(replaced ? [`Replaced rule ${replaced.id}: ${replaced.rule || "(damaged)"}`] : []),
       `Rule ${id} ${mode} on ${counted(servers.length, "server")}${until}: ${status.rule}`,
       ...authorityLines(reports),
       ...(status.reportOnly ? [next] : []),
     ],
-    warnings: [...ruleWarnings(reports, id), ...(await unknownWriters(sessions, status))],
+    warnings: [
+      ...ruleWarnings(reports, id),
+      ...unknownClients(id, reports, writers, replaced),
+      ...(replaced ? openedHistory(replaced, reports) : []),
+    ],
   };
 }
 
-/** A misspelt login after `write=` is valid, and locks out the application that it was meant to admit. */
-async function unknownWriters(
-  { clients }: MemberSessions,
-  { id, rule, source }: RuleStatus,
-): Promise<string[]> {
-  if (!rule.includes(" write=")) return [];
-  const { name, writers = [] } = parseRule(source ?? rule);
-  const lists = (await Promise.all(clients.map(readWriters)))
-    .flatMap((each) => each ?? [])
-    .filter(({ subtree }) => name === "/" || `${name}/`.startsWith(`${subtree}/`));
-  // A server records no names where there are too many.
-  if (lists.some((list) => list.writers === null)) return [];
-  const seen = lists.flatMap((list) => list.writers ?? []);
-  return writers
-    .filter((writer) => !writer.startsWith("ip:") && !seen.some((each) => isNamed(each, writer)))
-    .map(
-      (writer) =>
-        `Rule ${id} admits ${writer.replace(/^(digest:[^:]*):.*/, "$1:x")}, which no server has seen write in ${name} since its start. If it is misspelt, \`menagerie rule list\` will show the rejected client.`,
-    );
+async function writersOf({ clients }: MemberSessions): Promise<SubtreeWriters[]> {
+  return (await Promise.all(clients.map(readWriters))).flatMap((each) => each ?? []);
 }
 
 function authorityLines([report]: readonly RulesReport[]): string[] {
@@ -122,23 +140,12 @@ export function remove(invocation: RuleInvocation): Promise<number> {
   return run(invocation, async (sessions) => {
     const removed = await removeRules(sessions.clients[0]!, invocation.args);
     const reports = await reportsOf(sessions);
-    const isHistoryOpen = reports.some(({ historyNeedsAdministrator }) => !historyNeedsAdministrator);
     return {
       json: { removed: removed.map(({ id }) => id) },
       lines: removed.map(({ id, rule }) => `Removed rule ${id}: ${rule || "(damaged)"}`),
-      warnings: isHistoryOpen ? removed.flatMap(openedHistory) : [],
+      warnings: removed.flatMap((rule) => openedHistory(rule, reports)),
     };
   });
-}
-
-/** Only the present rules govern earlier values, so the data of a deleted subtree outlives its protection. */
-function openedHistory({ id, rule, source, effect, reportOnly }: RuleStatus): string[] {
-  if (effect !== "restrict" || reportOnly) return [];
-  const { name, readers } = parseRule(source ?? rule);
-  if (readers === undefined) return [];
-  return [
-    `Rule ${id} also hid the history of ${name}, including its deleted znodes. Every client can now read those earlier values, unless an ACL or another rule hides them. To keep them private, add a rule for that subtree with read=nobody, or remove history.admitAllClients from the servers.`,
-  ];
 }
 
 /** `menagerie rule list`. */
@@ -195,13 +202,10 @@ function detailsOf({ id, comment, problem, clients, effect, reportOnly }: RuleSt
 
 /** `menagerie rule suggest`. Its output is a shell script. */
 export function suggest(invocation: RuleInvocation): Promise<number> {
-  return run(invocation, async ({ clients }) => {
-    const observed = await Promise.all(clients.map(readWriters));
-    const { rules } = await currentRules(clients[0]!);
-    const suggestions = suggestRules(
-      observed.flatMap((each) => each ?? []),
-      rules,
-    );
+  return run(invocation, async (sessions) => {
+    const observed = await writersOf(sessions);
+    const { rules } = await currentRules(sessions.clients[0]!);
+    const suggestions = suggestRules(observed, rules);
     const lines = suggestions.flatMap(({ subtree, rule, note }) => [
       ...(note === null ? [] : [`# ${subtree}: ${note}`]),
       ...(rule === null

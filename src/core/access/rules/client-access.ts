@@ -31,6 +31,7 @@ export class ClientAccess {
   readonly #addressBytes: Uint8Array | undefined;
   /** The restrictions that deny this client each kind of access. They are found when they are first needed. */
   readonly #denials: { [Kind in AccessKind]?: readonly ActiveRule[] } = {};
+  #privateSubtrees: readonly string[] | undefined = undefined;
   #deniedReads: SubtreeIndex<ActiveRule> | undefined = undefined;
   #deniedWrites: SubtreeIndex<ActiveRule> | undefined = undefined;
 
@@ -115,6 +116,14 @@ export class ClientAccess {
     return tops.filter((each) => !tops.some((other) => isBelow(each, other)));
   }
 
+  /** The subtrees that the rules let this client read, and hide from others. Those others do not see its sessions. */
+  get privateSubtrees(): readonly string[] {
+    this.#privateSubtrees ??= this.set.restrictions
+      .filter(({ readers, isReportOnly }) => !isReportOnly && readers !== undefined && this.#isAmong(readers))
+      .map(({ name }) => name);
+    return this.#privateSubtrees;
+  }
+
   #buildIndex(kind: AccessKind): SubtreeIndex<ActiveRule> {
     const index = this.set.indexOf(this.#denying(kind));
     if (kind === "read") this.#deniedReads = index;
@@ -156,10 +165,12 @@ function isBelow(path: string, top: string): boolean {
 
 /** `x509:kafka` is short for the subject `CN=kafka`. */
 export function isNamed(identity: string | undefined, name: string): boolean {
-  return (
-    identity === name ||
-    (name.startsWith("x509:") && !name.includes("=") && identity === `x509:CN=${name.slice(5)}`)
-  );
+  return identity === name || identity === fullName(name);
+}
+
+/** A client of a rule, without that abbreviation. */
+export function fullName(name: string): string {
+  return name.startsWith("x509:") && !name.includes("=") ? `x509:CN=${name.slice(5)}` : name;
 }
 
 /** Client libraries read these on their own, to learn the members and what they support. */

@@ -7,7 +7,7 @@ import type { ServerStats } from "../../pipeline/accounting/server-stats.ts";
 import type { ServerOptions } from "../../pipeline/server-options.ts";
 import type { DataTree } from "../../tree/data-tree.ts";
 import { NO_NODE } from "../../tree/tree-types.ts";
-import { type ClientAccess, isNamed } from "./client-access.ts";
+import { type ClientAccess, fullName, isNamed } from "./client-access.ts";
 import type { RuledClient, RulePolicy } from "./rule-policy.ts";
 import type { ActiveRule, RuleSet } from "./rule-set.ts";
 
@@ -50,6 +50,11 @@ function rulesReport(sources: ReportSources): string {
     rule.scope === "subtree"
       ? tree.lookup(rule.name) !== NO_NODE
       : rule.name === "*" || clients.some((client) => client.namesUnder(rule).length > 0);
+  const logins = new Set(
+    clients.flatMap(({ ids }) => ids.map(({ scheme, id }) => fullName(`${scheme}:${id}`))),
+  );
+  const connectedOf = ({ readers, writers }: ActiveRule): string[] | undefined =>
+    (readers ?? writers)?.filter((name) => logins.has(fullName(name)));
   const active = set.rules.map((rule): RuleStatus => {
     const { id, text, effect, znode } = rule;
     const origin = { znode: znode?.path ?? null, created: znode?.createdMs };
@@ -62,6 +67,7 @@ function rulesReport(sources: ReportSources): string {
       source,
       effect,
       selectsNothing,
+      connected: recent.includes(rule) ? connectedOf(rule) : undefined,
       ...origin,
       ...stats.ruleHits.of(rule),
     };

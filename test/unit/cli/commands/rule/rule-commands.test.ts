@@ -1,10 +1,11 @@
-import { beforeEach, expect, test } from "vitest";
+import { beforeEach, expect, onTestFinished, test, vi } from "vitest";
 import { Client } from "../../../../../src/client/client.ts";
 import { EnsembleMembers } from "../../../../../src/monitor/ensemble-members.ts";
 import { ruleAuthoritiesOf } from "../../../../../src/protocol/rule-authorities.ts";
 import { RULES_REPORT_PATH, WRITERS_REPORT_PATH } from "../../../../../src/protocol/rules.ts";
 import { runMenagerie } from "../../../../support/cli/run-menagerie.ts";
 import { actionWorld } from "../../../../support/clients/action-world.ts";
+import { named } from "../../../../support/core/rule-fixture.ts";
 import { replace } from "../../../../support/replace.ts";
 
 const world = actionWorld();
@@ -55,7 +56,7 @@ test.each([
   ["/app/deep", [], ["sasl:b"]],
   ["/apple", [], ["sasl:a", "sasl:b"]],
   ["/", [], []],
-  ["/app", ["/app"], []],
+  ["/app", ["/app"], ["sasl:b"]],
   ["/app", ["/other"], ["sasl:b"]],
 ])("a rule for %s, with too many writers in %j, warns of the unseen %j", async (path, crowded, unseen) => {
   reporting(WRITERS_REPORT_PATH, () => [
@@ -69,6 +70,63 @@ test.each([
     "--report-only",
   );
   expect([code, err.match(/(?<=admits )\S+(?=, which no)/g) ?? []]).toEqual([0, unseen]);
+});
+
+test.each(["read=", "write=", "write=nobody read="])(
+  "%s warns of a misspelt client, and not of one that is connected",
+  async (effect) => {
+    await using _reader = await world.server.connect({ auth: [{ scheme: "digest", auth: "reader:s3cr3t" }] });
+    const clients = `${effect}${named("reader")} ${effect.split(" ").at(-1)}${named("raeder")}`;
+    const { err } = await rule("add", `subtree /reports ${clients}`, "--report-only");
+    expect(err.match(/(?<=admits )\S+(?=, which no)/g)).toEqual(["digest:raeder:x"]);
+  },
+);
+
+test("a rule that would lock out the clients of another is not stored or enforced without --force", async () => {
+  const stored = async (...args: string[]) => JSON.parse((await rule(...args, "--json")).out);
+  const first = await stored("add", "subtree /locked read=sasl:a");
+  const before = await stored("list");
+  const rejection = {
+    code: 1,
+    err: expect.stringContaining(`Rule ${first.id} admits sasl:a, which the new rule`),
+  };
+  expect(await rule("add", "subtree /locked read=sasl:b")).toMatchObject(rejection);
+  expect(await stored("list")).toEqual(before);
+  const trial = await stored("add", "subtree /locked read=sasl:b", "--report-only");
+  expect(trial.warnings).toContainEqual(rejection.err);
+  expect(await rule("enforce", trial.id)).toMatchObject(rejection);
+  const elsewhere = await stored("add", "subtree /elsewhere read=sasl:b");
+  expect(await rule("replace", elsewhere.id, "subtree /locked read=sasl:b")).toMatchObject(rejection);
+  expect((await rule("enforce", trial.id, "--force")).code).toBe(0);
+});
+
+test("replace changes a rule in one txn, and keeps its mode, expiry and comment", async () => {
+  const flags = ["--report-only", "--expires", "1h", "--comment", "why", "--json"];
+  const old = JSON.parse((await rule("add", "subtree /rotated read=sasl:a", ...flags)).out);
+  const multi = vi.spyOn(Client.prototype, "multi");
+  onTestFinished(() => multi.mockRestore());
+  const text = "subtree /rotated read=sasl:a read=sasl:b";
+  const now = JSON.parse((await rule("replace", old.id, ...text.split(" "), "--json")).out);
+  expect(now).toMatchObject({
+    rule: text,
+    replaced: old.id,
+    reportOnly: true,
+    expires: old.expires,
+    comment: "why",
+  });
+  expect(multi.mock.calls).toMatchObject([[[{ type: "delete", path: old.znode }, { type: "create" }]]]);
+  expect((await rule("replace", old.id, text)).err).toContain(`There is no rule ${old.id}`);
+});
+
+test("replace warns only of new clients, and of history that no rule hides any more", async () => {
+  const replaced = async (id: string, text: string) =>
+    JSON.parse((await rule("replace", id, text, "--json")).out);
+  const first = JSON.parse((await rule("add", "subtree /past read=sasl:a", "--json")).out);
+  const second = await replaced(first.id, "subtree /past read=sasl:a read=sasl:b");
+  expect(second.warnings.join().match(/admits sasl:\w|hid the history/g)).toEqual(["admits sasl:b"]);
+  expect((await replaced(second.id, "subtree /past write=sasl:a")).warnings.join()).toContain(
+    "hid the history",
+  );
 });
 
 test("list shows each kind of rule", async () => {
