@@ -44,6 +44,8 @@ export interface ConnectionInfo {
   readonly remotePort: number;
   /** The name that the client has given itself. Anybody can claim any name. */
   readonly clientName?: string;
+  /** The subtrees that the rules let it read, and hide from others. Absent if there are none. */
+  readonly privateSubtrees?: readonly string[];
   /** True for a connection of the TLS client port. */
   readonly isSecure: boolean;
   /**
@@ -243,6 +245,8 @@ export interface AdminView {
   sessions(): SessionListing;
 
   connections(): Iterable<ConnectionInfo>;
+  /** Tests whether the rules let a caller read a path. Without a caller, they hide nothing. */
+  rulesFor(caller: readonly AdminCredential[] | undefined): (path: string) => boolean;
   connectionExpiry(): ExpiryListing<ExpiringConnection>;
 
   /** This method and the next two cover data watches only. */

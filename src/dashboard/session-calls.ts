@@ -52,6 +52,7 @@ export async function readNamedTraffic(call: PageCall): Promise<Responses["traff
     sessions.names(
       traffic.sessions.map(({ session }) => session),
       isReadable,
+      async () => view,
     ),
     view
       ? undefined

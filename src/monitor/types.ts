@@ -168,6 +168,8 @@ export interface MemberSettings {
 
 /** A client's connection to a server. */
 export interface ConnectionSummary {
+  /** The subtrees that the rules let the client read, and hide from others. */
+  readonly privateSubtrees?: readonly string[] | undefined;
   readonly address: string;
   readonly member: string;
   readonly clientName?: string | undefined;

@@ -118,8 +118,11 @@ function credentialOf(header: string, { address, encryption }: HttpCaller): Admi
 
 /** For Apache's commands the body is exactly Apache's, so the next step is only in a header. */
 function denied(command: string, status: number, error: string): CommandOutcome {
+  // An open ACL of / passes this check, so a caller who is not authorised cannot create the first administrator.
   const hint =
-    "Call as an administrator, as with curl -u USER:PASSWORD, or with a certificate and the header Authorization: x509. If there is none yet, run: menagerie init-admin USER";
+    status === 403
+      ? "Only an administrator may do this, and this login is none"
+      : "Call as an administrator, as with curl -u USER:PASSWORD, or with a certificate and the header Authorization: x509. If there is none yet, run: menagerie init-admin USER";
   const text = APACHE_COMMANDS.includes(COMMAND_NAMES.get(command)!) ? error : `${error}. ${hint}`;
   return { ...rejected(command, status, text), headers: { Hint: hint } };
 }

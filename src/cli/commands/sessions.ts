@@ -99,6 +99,7 @@ export function endSession(invocation: SessionsInvocation): Promise<number> {
         subject: "Ending the session",
         onApache: "Apache ZooKeeper cannot end a session. Stop its client instead.",
         onUnknown: "Check whether the session still exists.",
+        onDenied: "If the client is yours, stop its process instead: its session then expires.",
       },
     );
     printResult(invocation, { session: id, ended: true }, [`Ended the session ${id}.`]);

@@ -19,6 +19,8 @@ export interface AdminCall {
   readonly onApache: string;
   /** What to do if the request was sent and its result is unknown. */
   readonly onUnknown: string;
+  /** What a caller who is no administrator can do instead. */
+  readonly onDenied?: string;
 }
 
 interface AdminResult {
@@ -52,7 +54,7 @@ export async function callAdmin<Result extends object>(
   }
   if (status === 200 && !result.error) return result;
   const isDenied = status === 401 || status === 403;
-  const advice = isDenied ? " Specify an administrator with --auth." : "";
+  const advice = isDenied ? ` Specify an administrator with --auth. ${call.onDenied ?? ""}`.trimEnd() : "";
   const code = isDenied ? "NOAUTH" : result.outcome?.toUpperCase();
   throw new CliError(`${call.subject} did not succeed: ${result.error}.${advice}`, CliExit.failed, code);
 }

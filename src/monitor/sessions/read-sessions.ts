@@ -17,18 +17,33 @@ export interface ConnectionRow {
   readonly outstanding_requests: number;
   /** The name that the client gave itself. */
   readonly client_name?: string;
+  /** The subtrees that the rules let it read, and hide from others. */
+  readonly private_subtrees?: readonly string[];
 }
 
 /** Paths by session id. */
 export type PathsBySession = Map<string, string[]>;
 
 /** The connections that have a session. */
-export function readConnections(monitor: MemberMonitor): Promise<ConnectionRow[] | undefined> {
+export async function readConnections(monitor: MemberMonitor): Promise<ConnectionRow[] | undefined> {
+  return (await readConnectionList(monitor))?.rows;
+}
+
+/** The same, and how many connections the rules hide from the caller. */
+export function readConnectionList(
+  monitor: MemberMonitor,
+): Promise<{ rows: ConnectionRow[]; hiddenCount: number } | undefined> {
   return monitor.either(
     async () => {
       type Lists = Record<"connections" | "secure_connections", ConnectionRow[]>;
-      const lists = await queryCommand<Lists>(monitor.member, "connections");
-      return [...lists.connections, ...lists.secure_connections].filter((row) => row.session_id !== "0");
+      const lists = await queryCommand<Lists & { hidden_connections?: number }>(
+        monitor.member,
+        "connections",
+      );
+      const rows = [...lists.connections, ...lists.secure_connections].filter(
+        (row) => row.session_id !== "0",
+      );
+      return { rows, hiddenCount: lists.hidden_connections ?? 0 };
     },
     async () => {
       const rows: ConnectionRow[] = [];
@@ -38,7 +53,7 @@ export function readConnections(monitor: MemberMonitor): Promise<ConnectionRow[]
           rows.push(rowOf(line[1]!, pairsOf(line[2]!.replaceAll(",", "\n"), "=")));
         },
       );
-      return rows;
+      return { rows, hiddenCount: 0 };
     },
   );
 }

@@ -7,6 +7,7 @@ import type { EnsembleMonitor } from "../ensemble-monitor.ts";
 import { MONITOR_LIMITS } from "../limits.ts";
 import type { MemberMonitor } from "../member-monitor.ts";
 import type {
+  ConnectionSummary,
   SessionColumn,
   SessionDetail,
   SessionList,
@@ -19,6 +20,7 @@ import { readWatchers } from "./read-sessions.ts";
 import {
   type ConnectionList,
   FRESH_MS,
+  HIDDEN_BY_RULES,
   InventoryReader,
   type SessionInventory,
 } from "./session-inventory.ts";
@@ -73,10 +75,14 @@ export class SessionDirectory {
     const candidates = [...inventory.names].filter(([id, { name }]) => matches(id, name));
     const names = await visibleNames(candidates.slice(0, MONITOR_LIMITS.namedMax), readable);
     const identities = await visibleIdentities(inventory, viewOf);
+    const isHidden = await hiddenSessions(inventory.lastConnections, viewOf, inventory.ephemerals);
     const sessions: SessionSummary[] = [];
+    let hidesAny = false;
     await forEachPaced(
       new Set([...inventory.connections.keys(), ...(inventory.ephemerals?.keys() ?? [])]),
       (id) => {
+        hidesAny ||= isHidden(id);
+        if (isHidden(id)) return;
         const summary = summaryOf(inventory, id, names.get(id) ?? identities.get(id));
         if (summary !== undefined && matches(id, summary.name)) sessions.push(summary);
       },
@@ -86,7 +92,7 @@ export class SessionDirectory {
       sessions: sessions.slice(0, MONITOR_LIMITS.rowsMax),
       total: sessions.length,
       isListed: inventory.isListed,
-      notes: inventory.notes,
+      notes: hidesAny ? [...inventory.notes, HIDDEN_BY_RULES] : inventory.notes,
     };
   }
 
@@ -98,6 +104,7 @@ export class SessionDirectory {
    */
   async detail(id: string, listable: ReadableFilter, viewOf?: ViewSource): Promise<SessionDetail | null> {
     const inventory = await this.#reader.inventory();
+    if ((await hiddenSessions(inventory.lastConnections, viewOf, inventory.ephemerals))(id)) return null;
     const name = (await namesOf(inventory, [id], listable)).get(id);
     const summary = summaryOf(inventory, id, name ?? (await visibleIdentities(inventory, viewOf)).get(id));
     if (summary === undefined) return null;
@@ -181,7 +188,11 @@ export class SessionDirectory {
   }
 
   /** A label for those of these sessions whose client is known: its address, after its name if it has one. */
-  async addresses(ids: readonly string[], readable: ReadableFilter): Promise<Record<string, string>> {
+  async addresses(
+    ids: readonly string[],
+    readable: ReadableFilter,
+    viewOf?: ViewSource,
+  ): Promise<Record<string, string>> {
     const { connections } = await this.#reader.connections();
     const known = new Map(
       ids.flatMap((id) => {
@@ -189,6 +200,7 @@ export class SessionDirectory {
         return connection === undefined ? [] : [[id, connection] as const];
       }),
     );
+    for (const id of [...known.keys()].filter(await hiddenSessions(known, viewOf))) known.delete(id);
     const names = await this.names([...known.keys()], readable);
     for (const [id, connection] of known) if (connections.has(id)) this.#reader.remember(id, connection);
     return Object.fromEntries(
@@ -197,7 +209,11 @@ export class SessionDirectory {
   }
 
   /** The names that these clients gave themselves, or else those from ephemerals that the viewer may read. */
-  async names(ids: readonly string[], readable: ReadableFilter): Promise<Map<string, string>> {
+  async names(
+    ids: readonly string[],
+    readable: ReadableFilter,
+    viewOf?: ViewSource,
+  ): Promise<Map<string, string>> {
     if (ids.length === 0) return new Map();
     const names = await namesOf(await this.#reader.recentInventory(), ids, readable);
     const { connections } = await this.#reader.connections();
@@ -205,8 +221,27 @@ export class SessionDirectory {
       const name = (connections.get(id) ?? this.#reader.lastConnectionOf(id))?.clientName;
       if (name) names.set(id, name);
     }
+    for (const id of ids.filter(await hiddenSessions(connections, viewOf))) names.delete(id);
     return names;
   }
+}
+
+/**
+ * Tests whether a session's client reads a subtree that the rules hide from the viewer. A session without a known
+ * connection is judged by its ephemerals.
+ */
+async function hiddenSessions(
+  connections: ReadonlyMap<string, ConnectionSummary>,
+  viewOf: ViewSource | undefined,
+  ephemerals?: SessionInventory["ephemerals"],
+): Promise<(id: string) => boolean> {
+  const isAnyPrivate = [...connections.values()].some(({ privateSubtrees }) => privateSubtrees !== undefined);
+  const view = isAnyPrivate ? await viewOf?.() : undefined;
+  if (view === undefined) return () => false;
+  return (id) => {
+    const paths = connections.has(id) ? connections.get(id)!.privateSubtrees : ephemerals?.get(id);
+    return paths?.some((path) => !view.rulesAllow(path)) ?? false;
+  };
 }
 
 async function visibleIdentities(

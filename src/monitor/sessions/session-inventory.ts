@@ -10,12 +10,15 @@ import type { MemberMonitor } from "../member-monitor.ts";
 import { type MonitorTime, REAL_TIME } from "../monitor-time.ts";
 import { readTraffic } from "../read-traffic.ts";
 import type { ConnectionSummary, MemberFacts } from "../types.ts";
-import { type PathsBySession, readConnections, readEphemerals, readWatches } from "./read-sessions.ts";
+import { type PathsBySession, readConnectionList, readEphemerals, readWatches } from "./read-sessions.ts";
 import { type Waits, waitsOf } from "./waits.ts";
 
 export const FRESH_MS = 2000;
 /** Names rarely change, so pages that only label sessions accept an older list. */
 const NAMES_FRESH_MS = 10_000;
+
+export const HIDDEN_BY_RULES =
+  "Rules hide the sessions of some clients from you. An administrator sees them all.";
 
 /** The connections of all members, by session. */
 export interface ConnectionList {
@@ -77,13 +80,14 @@ export class InventoryReader {
 
   async #readConnections(): Promise<ConnectionList> {
     const monitors = await this.#ensemble.monitors();
-    const lists = await Promise.all(monitors.map(readConnections));
+    const lists = await Promise.all(monitors.map(readConnectionList));
+    const isPartial = lists.some((list) => list?.hiddenCount);
     const now = this.#time.wallMs();
     const before = this.#activity;
     const connections = new Map<string, ConnectionSummary>();
     this.#activity = new Map();
-    for (const [index, rows] of lists.entries()) {
-      await forEachPaced(rows ?? [], (row) => {
+    for (const [index, list] of lists.entries()) {
+      await forEachPaced(list?.rows ?? [], (row) => {
         const id = hexOf(row.session_id);
         const cxid = row.last_cxid;
         const earlier = before.get(id);
@@ -96,6 +100,7 @@ export class InventoryReader {
           address: row.remote_socket_address,
           member: monitors[index]!.member.name,
           clientName: row.client_name,
+          privateSubtrees: row.private_subtrees,
           connectedMs: Math.max(0, now - row.established),
           timeoutMs: row.session_timeout,
           idleMs: Math.max(0, now - activity.since),
@@ -111,12 +116,16 @@ export class InventoryReader {
       isListed: lists.some(Boolean),
       coversServing:
         lists.some(Boolean) &&
+        !isPartial &&
         statuses.every((status, index) => lists[index] !== undefined || isDown(status, statuses)),
-      notes: missing(
-        "connections",
-        "cons",
-        monitors.filter((_, index) => !lists[index]),
-      ),
+      notes: [
+        ...missing(
+          "connections",
+          "cons",
+          monitors.filter((_, index) => !lists[index]),
+        ),
+        ...(isPartial ? [HIDDEN_BY_RULES] : []),
+      ],
     };
   }
 

@@ -190,7 +190,7 @@ export class ServerView implements AdminView {
   }
 
   ephemerals(caller?: readonly AdminCredential[]): EphemeralListing {
-    return ephemeralsOf(this.#machine.database.tree, this.#filterOf(caller));
+    return ephemeralsOf(this.#machine.database.tree, this.rulesFor(caller));
   }
 
   sessions(): SessionListing {
@@ -203,12 +203,16 @@ export class ServerView implements AdminView {
     const { sessionlessCnxnTimeoutMs } = config.clients;
     const machine = this.#machine;
     for (const connection of machine.connections.values()) {
-      yield connectionInfo(
+      const info = connectionInfo(
         connection,
         gateway.get(connection.id),
         sessionlessCnxnTimeoutMs,
         machine.delays(connection),
       );
+      // A cached access names its session, so it must not be kept before the connection has one.
+      const holder = connection.session === null ? {} : connection;
+      const { privateSubtrees } = machine.rules.accessOf(holder, connection.ids, connection.sessionId);
+      yield privateSubtrees.length === 0 ? info : { ...info, privateSubtrees };
     }
   }
 
@@ -223,21 +227,21 @@ export class ServerView implements AdminView {
 
   watchesBySession(caller?: readonly AdminCredential[]): Iterable<SessionPaths> {
     const machine = this.#machine;
-    return watchesBySessionOf(machine.watches, machine.connections, this.#filterOf(caller));
+    return watchesBySessionOf(machine.watches, machine.connections, this.rulesFor(caller));
   }
 
   watchesByPath(caller?: readonly AdminCredential[]): Iterable<PathSessions> {
     const machine = this.#machine;
-    return watchesByPathOf(machine.watches, machine.connections, this.#filterOf(caller));
+    return watchesByPathOf(machine.watches, machine.connections, this.rulesFor(caller));
   }
 
   watchersOf(path: string, caller?: readonly AdminCredential[]): ReturnType<typeof watchersOf> {
     const { watches, connections } = this.#machine;
-    return this.#filterOf(caller)(path) ? watchersOf(watches, connections, path) : new Map();
+    return this.rulesFor(caller)(path) ? watchersOf(watches, connections, path) : new Map();
   }
 
   /** As in Apache, ACLs hide nothing from the listings. Rules do. */
-  #filterOf(caller: readonly AdminCredential[] | undefined): PathFilter {
+  rulesFor(caller: readonly AdminCredential[] | undefined): PathFilter {
     if (caller === undefined) return () => true;
     const machine = this.#machine;
     const policy = new ReadPolicy(

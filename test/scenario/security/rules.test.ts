@@ -4,6 +4,7 @@ import { addRule } from "../../../src/actions/rules.ts";
 import { CREATOR_ACL, connect, OPEN_ACL } from "../../../src/client/index.ts";
 import { sendFourLetterWord } from "../../../src/transport/dialling/four-letter-client.ts";
 import { runMenagerie } from "../../support/cli/run-menagerie.ts";
+import { named } from "../../support/core/rule-fixture.ts";
 import { DashboardCaller } from "../../support/dashboard/api-caller.ts";
 import { startWithDashboard } from "../../support/dashboard/in-process.ts";
 import { InProcessEnsemble } from "../../support/servers/in-process-ensemble.ts";
@@ -90,7 +91,7 @@ test("a suggested rule is tried, enforced on every member, kept through a restar
     });
   expect(await rule("add subtree /kafka write=sasl:kafak")).toMatchObject({
     code: 0,
-    err: expect.stringContaining("admits sasl:kafak, which no server has seen"),
+    err: expect.stringContaining("admits sasl:kafak, which no server knows"),
   });
 });
 
@@ -112,6 +113,51 @@ test("the dashboard lets only an administrator see and change the rules", async 
   expect(await admin.call("rules")).toMatchObject({ rules: [{ id, rule, by: "digest:root" }], warnings: [] });
   await admin.call("removeRule", { id });
   await (await server.client()).get("/");
+});
+
+test("the dashboard asks before a rule locks out the clients of another, and warns of a misspelt one", async () => {
+  await using server = await startWithDashboard();
+  await initAdmin(server.address);
+  const admin = new DashboardCaller(server.port);
+  await admin.signIn({ user: "root", password: "s3cr3t" });
+  const { warnings } = await admin.call("addRule", { rule: "subtree /team read=sasl:taem" });
+  expect(warnings.join()).toContain("admits sasl:taem, which no server knows");
+  const rule = "subtree /team read=sasl:team";
+  await expect(admin.call("addRule", { rule })).rejects.toThrow("would lock out of /team");
+  expect((await admin.call("rules")).rules).toHaveLength(1);
+  const { id } = await admin.call("addRule", { rule, mode: "report-only" });
+  await expect(admin.call("enforceRule", { id })).rejects.toThrow("LOCKOUT");
+  await admin.call("enforceRule", { id, force: true });
+  await admin.call("addRule", { rule, force: true });
+});
+
+test("the sessions of a restricted subtree's readers are listed only to those who may read it", async () => {
+  await using server = await startWithDashboard();
+  const { address } = server;
+  await initAdmin(address);
+  const root = await clientOf(address, "root");
+  const ids: Record<string, string> = {};
+  for (const team of ["ann", "bob"]) {
+    await addRule(root, { rule: `subtree /${team} read=${named(team)}` });
+    const client = await clientOf(address, team);
+    await client.create(`/${team}`, { mode: "ephemeral" });
+    ids[team] = String(client.session!.id);
+  }
+  const teamsIn = (listing: unknown) =>
+    Object.keys(ids).filter((team) => JSON.stringify(listing).includes(ids[team]!));
+  const api = new DashboardCaller(server.port);
+  await until("the server is read", async () => (await api.call("overview")).members[0]!.zxid, 30_000);
+  for (const [user, visible] of Object.entries({ ann: ["ann"], root: ["ann", "bob"] })) {
+    const listed = await runMenagerie(["sessions", "--server", address, "--auth", `${user}:s3cr3t`]);
+    expect([teamsIn(listed.out), listed.err.includes("Rules hide")], user).toEqual([visible, user === "ann"]);
+    const headers = { authorization: `Basic ${btoa(`${user}:s3cr3t`)}` };
+    const stats = await (await fetch(`http://127.0.0.1:${server.port}/commands/stats`, { headers })).text();
+    expect(stats.includes("hidden_connections"), user).toBe(user === "ann");
+    await api.signIn({ user, password: "s3cr3t" });
+    expect(teamsIn(await api.call("sessions")), user).toEqual(visible);
+    expect(teamsIn(await api.call("addresses", { ids: Object.values(ids) })), user).toEqual(visible);
+    expect(teamsIn(await api.call("session", { id: ids.bob })), user).toEqual(visible.slice(1));
+  }
 });
 
 test("a blocked caller of the HTTP API keeps its lease, and can revoke it", async () => {

@@ -173,6 +173,7 @@ export class FakeAdminView implements AdminView {
         },
   });
   connections = () => this.clients;
+  rulesFor = () => () => true;
   connectionExpiry = () =>
     bucketsOf([
       [2_729_000, []],

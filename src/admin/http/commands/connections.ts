@@ -1,11 +1,12 @@
 import { hostAndPort } from "../../../base/hosts.ts";
-import type { AdminView, ConnectionInfo } from "../../admin-view.ts";
+import type { ConnectionInfo } from "../../admin-view.ts";
+import { credentialsOfViewer } from "../../caller-credentials.ts";
 import { lastOperationName } from "../../last-operation.ts";
-import { getCommand } from "../command.ts";
-import { type JsonFields, JsonList } from "../json.ts";
+import { type CommandRequest, getCommand } from "../command.ts";
+import { type JsonFields, JsonList, type JsonValue } from "../json.ts";
 
-export const connections = getCommand(["cons"], ({ view }) => ({
-  fields: connectionLists(view, fullConnection),
+export const connections = getCommand(["cons"], async (request) => ({
+  fields: await connectionLists(request, fullConnection),
 }));
 
 export const connectionStatReset = getCommand(["crst"], ({ view }) => {
@@ -13,15 +14,30 @@ export const connectionStatReset = getCommand(["crst"], ({ view }) => {
   return { fields: [] };
 });
 
-/** The connections of the plain and of the TLS port, each as a list of its own. */
-export function connectionLists(
-  view: AdminView,
+/**
+ * The connections of the plain and of the TLS port, each as a list of its own. The readers of a subtree that the rules
+ * hide from the caller are only counted.
+ */
+export async function connectionLists(
+  { view, viewer }: CommandRequest,
   describe: (connection: ConnectionInfo) => JsonFields,
-): [string, JsonList][] {
-  return [
-    ["connections", new JsonList(described(view, false, describe))],
-    ["secure_connections", new JsonList(described(view, true, describe))],
-  ];
+): Promise<Iterable<[string, JsonValue]>> {
+  const mayRead = view.rulesFor(credentialsOfViewer(await viewer()));
+  let hiddenCount = 0;
+  function* described(isSecure: boolean): Iterable<JsonFields> {
+    for (const connection of view.connections()) {
+      if (connection.isSecure !== isSecure) continue;
+      if (connection.privateSubtrees?.every(mayRead) ?? true) yield describe(connection);
+      else hiddenCount++;
+    }
+  }
+  // The fields are written one after the other, so the count is complete when its turn comes.
+  function* fields(): Iterable<[string, JsonValue]> {
+    yield ["connections", new JsonList(described(false))];
+    yield ["secure_connections", new JsonList(described(true))];
+    if (hiddenCount > 0) yield ["hidden_connections", hiddenCount];
+  }
+  return fields();
 }
 
 export function shortConnection(connection: ConnectionInfo): JsonFields {
@@ -55,14 +71,6 @@ function fullConnection(connection: ConnectionInfo): JsonFields {
     avg_latency: Math.floor(connection.avgLatencyMs),
     max_latency: connection.maxLatencyMs,
     ...(connection.clientName && { client_name: connection.clientName }),
+    ...(connection.privateSubtrees && { private_subtrees: new JsonList(connection.privateSubtrees) }),
   };
-}
-
-function* described(
-  view: AdminView,
-  isSecure: boolean,
-  describe: (connection: ConnectionInfo) => JsonFields,
-): Iterable<JsonFields> {
-  for (const connection of view.connections())
-    if (connection.isSecure === isSecure) yield describe(connection);
 }

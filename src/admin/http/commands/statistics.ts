@@ -9,9 +9,15 @@ export const serverStats = getCommand(["srvr"], async ({ view }) => ({
   fields: statisticsFields(view, await view.directorySizes()),
 }));
 
-export const stats = getCommand(["stat"], async ({ view }) => {
+export const stats = getCommand(["stat"], async (request) => {
+  const { view } = request;
   const sizes = await view.directorySizes();
-  return { fields: [...statisticsFields(view, sizes), ...connectionLists(view, shortConnection)] };
+  const lists = await connectionLists(request, shortConnection);
+  function* fields(): Iterable<[string, JsonValue]> {
+    yield* statisticsFields(view, sizes);
+    yield* lists;
+  }
+  return { fields: fields() };
 });
 
 export const statReset = getCommand(["srst"], ({ view }) => {
