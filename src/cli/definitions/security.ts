@@ -44,8 +44,10 @@ function certsCommand(name: CertsVerb, own: Omit<CommandDefinition, "name">): Co
       },
       ...(own.flags ?? []),
     ],
-    run: async ({ args, flags, output }) =>
-      (await import("../commands/security/certs/certs.ts")).certs(name, args, flags, output),
+    run: async ({ args, flags, variables, output }) => {
+      const { certs } = await import("../commands/security/certs/certs.ts");
+      return certs(name, args, flags, output, Date.now(), variables);
+    },
   });
 }
 

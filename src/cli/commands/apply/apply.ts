@@ -15,6 +15,7 @@ import { confirm } from "../../frame/confirmation.ts";
 import type { Invocation } from "../../frame/definition.ts";
 import { promptPassword } from "../../frame/password-prompt.ts";
 import { withExitCode } from "../init/directory-errors.ts";
+import { requireLoadedEnsemble } from "../init/loaded-ensemble.ts";
 import { editMembers } from "../member.ts";
 
 /** The flags of `menagerie apply`. Times are in seconds. */
@@ -78,6 +79,8 @@ function runOf({ flags, variables, output, prompt }: Invocation<ApplyFlags>, she
     throw new CliError(
       `${directory} has no ensemble. Name the directory that menagerie init wrote with --dir. A Git clone has only its settings, so add the other files from a colleague's copy.`,
     );
+  // The rehearsal of a restore installs a new ensemble from the backups of the loaded one.
+  if (plan.isAdopted || flags.from === undefined) requireLoadedEnsemble(plan, variables);
   const user = variables.USER ?? variables.USERNAME;
   const deployment = new Deployment(plan, shell, {
     skippedIds: flags.skip ?? [],

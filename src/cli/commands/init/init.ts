@@ -40,7 +40,9 @@ import { CertsError } from "../../../tools/certs/certs-error.ts";
 import { readIfThere } from "../../../tools/certs/private-files.ts";
 import { CliError, CliExit } from "../../frame/cli-error.ts";
 import type { Invocation } from "../../frame/definition.ts";
+import type { Variables } from "../../installation/script-environment.ts";
 import { withExitCode } from "./directory-errors.ts";
+import { requireLoadedEnsemble } from "./loaded-ensemble.ts";
 
 /** The flags of `menagerie init`. */
 export interface InitFlags {
@@ -64,10 +66,10 @@ const FLAG_SETTINGS = [
 ] as const;
 
 /** `menagerie init HOST...` @throws CliError */
-export function init({ args, flags, output }: Invocation<InitFlags>): number {
+export function init({ args, flags, variables, output }: Invocation<InitFlags>): number {
   const directory = resolve(flags.dir);
   try {
-    output.out(flags.add ? addHosts(directory, args) : create(directory, args, flags));
+    output.out(flags.add ? addHosts(directory, args, variables) : create(directory, args, flags));
     if (!/^\/?\*$/m.test(readIfThere(directory, ".gitignore") ?? ""))
       output.err(
         `Warning: the existing .gitignore was kept, and may let Git take the private keys. It needs these lines:\n${IGNORE_FILE}`,
@@ -147,12 +149,13 @@ function enforceFlags(plan: EnsemblePlan, files: EnsembleFiles, flags: InitFlags
   return [...notes];
 }
 
-function addHosts(directory: string, names: readonly string[]): string {
+function addHosts(directory: string, names: readonly string[], variables: Variables): string {
   const saved = savedPlan(directory);
   if (saved === undefined)
     throw new CliError(
       `${directory} has no ensemble to add to. Name the directory that menagerie init wrote with --dir.`,
     );
+  requireLoadedEnsemble(saved, variables);
   const issued = issuedIds(directory);
   const hosts = newHosts(names, saved.hosts, issued.at(-1)?.id);
   const plan = {

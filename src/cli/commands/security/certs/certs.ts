@@ -18,8 +18,10 @@ import { type Certified, startsAfter } from "../../../../tools/certs/certified.t
 import { CertsError } from "../../../../tools/certs/certs-error.ts";
 import { CA_FOLDER, REVOCATION_FILE } from "../../../../tools/certs/file-names.ts";
 import { formatTable } from "../../../../tools/table.ts";
+import type { Variables } from "../../../installation/script-environment.ts";
 import type { Output } from "../../../print/output.ts";
 import { withExitCode } from "../../init/directory-errors.ts";
+import { requireLoadedEnsemble } from "../../init/loaded-ensemble.ts";
 import { clientSettings, serverSettings } from "./settings-text.ts";
 
 /** The options of `menagerie certs …`, as given on the command line. */
@@ -48,10 +50,12 @@ export function certs(
   options: CertsOptions,
   output: Output,
   nowMs: number = Date.now(),
+  variables: Variables = {},
 ): number {
   try {
     if (options.dir === "") throw new CertsError("--dir is empty: name a directory");
     const { directories, ensemble } = locate(resolve(options.dir), verb);
+    if (ensemble !== undefined && verb !== "list") requireLoadedEnsemble(ensemble, variables);
     const authorities = directories.map((directory) => new CertificateFolders(directory, nowMs));
     const print = (text: string): void => output.out(`${text}\n`);
     // A shell completes the name of a folder with a slash.

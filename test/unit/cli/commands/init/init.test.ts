@@ -8,6 +8,7 @@ import { HOST_SCRIPT } from "../../../../../src/tools/apply/directory/ensemble-p
 import { updateHostFolders } from "../../../../../src/tools/apply/directory/host-folders.ts";
 import { fakeHosts } from "../../../../support/cli/fake-hosts.ts";
 import { runMenagerie } from "../../../../support/cli/run-menagerie.ts";
+import { freePort } from "../../../../support/free-port.ts";
 import { temporaryDirectory } from "../../../../support/servers/test-server.ts";
 
 function workspace(name = "ensemble") {
@@ -27,6 +28,12 @@ function workspace(name = "ensemble") {
       ),
   };
 }
+
+function variablesIn(adminEnv: string): Record<string, string> {
+  return Object.fromEntries([...adminEnv.matchAll(/^export (\w+)=(.*)$/gm)].map((match) => match.slice(1)));
+}
+
+const freePorts = () => Promise.all(Array.from({ length: 5 }, () => freePort()));
 
 test("each host gets its own keys and no CA's, and nobody else may read anything", async () => {
   const { directory, init, paths, read } = workspace();
@@ -50,7 +57,40 @@ test.each(["zk1.example", "127.0.0.1"])("the first folder of %s has every shared
   await init(host);
   const shared = read("zoo.cfg").match(/^\w.*/gm)!;
   expect(shared).toContain("request_throttler.shutdownTimeout=30000");
+  expect(shared).toContain("enforceQuota=true");
   expect(read(`${host}/zoo.cfg`).split("\n")).toEqual(expect.arrayContaining(shared));
+});
+
+test.each([
+  "apply --dry-run",
+  "apply --yes",
+  "init --add 127.0.0.2",
+  "certs client app",
+  "certs renew admin",
+  "certs revoke admin",
+])("%s changes nothing while the shell has the admin.env of another ensemble", async (line) => {
+  const [production, staging] = [workspace(), workspace("staging")];
+  await production.init("127.0.0.1", "--ports", String(await freePorts()));
+  await staging.init("staging.example");
+  const before = production.contents();
+  const { code, err } = await runMenagerie([...line.split(" "), "--dir", production.directory], {
+    variables: variablesIn(staging.read("admin.env")),
+  });
+  expect([code, err]).toEqual([1, expect.stringContaining(`loaded ${join(staging.directory, "admin.env")}`)]);
+  expect(production.contents()).toEqual(before);
+});
+
+test("a directory can be changed with its own admin.env, a copy's, or a client's certificate", async () => {
+  const { directory, init, read } = workspace();
+  await init("zk1.example");
+  const own = variablesIn(read("admin.env"));
+  const shells = {
+    proxied: { ...own, MENAGERIE_SERVER: "proxy.example:2281" },
+    copy: { ...own, MENAGERIE_CERT: "/copy/certs/admin/keystore.pem" },
+    client: { MENAGERIE_SERVER: "other.example:2281", MENAGERIE_CERT: "/other/certs/app/keystore.pem" },
+  };
+  for (const [name, variables] of Object.entries(shells))
+    expect((await runMenagerie(["certs", "client", name, "--dir", directory], { variables })).code).toBe(0);
 });
 
 test("the unit waits for a long shutdown", async () => {
