@@ -1,6 +1,8 @@
 // Plans and runs an import. The dashboard's pages use this file too, so it must not depend on Node.js.
 
 import { batches } from "../../base/batches.ts";
+import { counted } from "../../base/text.ts";
+import { trailingSequence } from "../../protocol/counter-marker.ts";
 import { DEPTH_MAX, isTooDeep, parentOf, pathAndAncestors, validatePath } from "../../protocol/path.ts";
 import { grantsMore, isMasked } from "../acl-entry.ts";
 import { ActionError, listed, PostconditionError } from "../action-error.ts";
@@ -162,6 +164,15 @@ export async function planImport(
         `The ACL for the new ${listed(exposed)} lets more users read than the ACL of the parent. Unless that is intended, restrict it with: menagerie acl set`,
       );
   }
+  // A copy or a move to a new path restores nothing.
+  const isRestore = root === file.root || counts.created < znodes.length;
+  const jobs = writes.flatMap(({ path, version }) =>
+    isRestore && version === undefined && trailingSequence(path) !== undefined ? path : [],
+  );
+  if (jobs.length > 0)
+    warnings.push(
+      `This creates ${counted(jobs.length, "sequential znode")}: ${listed(jobs)}. Any job among them that has been finished since will run again`,
+    );
   if (ephemerals.length > 0)
     warnings.push(
       `Ephemeral znodes are left alone, and will vanish with their sessions: ${listed(ephemerals)}. Import again after that`,

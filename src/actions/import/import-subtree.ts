@@ -1,6 +1,6 @@
 import { IN_FLIGHT_MAX, inParallel } from "../../base/concurrency.ts";
 import { counted } from "../../base/text.ts";
-import { type Client, op, type WriteOp } from "../../client/index.ts";
+import { type Client, KeeperError, op, type WriteOp } from "../../client/index.ts";
 import { counterOf } from "../../protocol/counter-marker.ts";
 import { parentOf } from "../../protocol/path.ts";
 import { listed, type UndoTarget } from "../action-error.ts";
@@ -135,12 +135,24 @@ export async function importSubtree(
   };
   const write = () => writeImport(client, root, change, { ...options, afterWrites });
   const needsMarkers = changes > 0 && changes + plan.raises.length > 1;
-  const { done, undo } = await (needsMarkers ? asOneOperation(client, root, write) : write());
+  const { done, undo } = await (needsMarkers ? asOneOperation(client, root, write) : write()).catch(
+    (error: unknown) => Promise.reject(asRace(error)),
+  );
   for (const warning of plan.warnings) onWarning(warning);
   if (done < changes)
     onWarning(`Pruning skipped ${counted(changes - done, "znode")} that changed after the comparison`);
   if (done > 0) options.onApplied?.(undo);
   return result(done - plan.writes.length);
+}
+
+/** The server has accepted every write in a trial, so these errors of the first write come from another client's change. */
+function asRace(error: unknown): unknown {
+  if (!(error instanceof KeeperError) || !["NODEEXISTS", "BADVERSION", "NONODE"].includes(error.code))
+    return error;
+  return new ImportError(
+    `another client has just changed ${error.path ?? "the destination"}. Run the command again, after stopping that client if it keeps writing`,
+    error.code,
+  );
 }
 
 /** What the `auth` entries of an ACL stand for, with masked hashes. Undefined on servers before 3.7, which do not tell. */

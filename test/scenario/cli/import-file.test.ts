@@ -17,16 +17,14 @@ function importPaths(paths: string[], args: string[], context: Partial<ProgramCo
   });
 }
 
-test.each([
-  ["Would import", ["--dry-run"]],
-  ["Imported", []],
-])("a script gets only the line %j, and the note on versions", async (verb, flags) => {
+test("a script gets only the summary and the note on versions, and from a dry run the paths too", async () => {
   const root = await world.plant();
-  expect(await importPaths(["/a"], [root, ...flags])).toEqual({
-    code: 0,
-    out: `${verb} to ${root}: 1 created, 0 updated, 0 unchanged, 0 kept\n`,
-    err: `Note: ${VERSIONS_NOTE}.\n`,
-  });
+  const summary = `to ${root}: 1 created, 0 updated, 0 unchanged, 0 kept\n`;
+  const result = (out: string) => ({ code: 0, out, err: `Note: ${VERSIONS_NOTE}.\n` });
+  expect(await importPaths(["/a"], [root, "--dry-run"])).toEqual(
+    result(`create ${root}/a\nWould import ${summary}`),
+  );
+  expect(await importPaths(["/a"], [root])).toEqual(result(`Imported ${summary}`));
 });
 
 test("a user at a terminal gets the preview and the undo on standard error", async () => {

@@ -50,7 +50,7 @@ export async function importCommand(invocation: Invocation<ImportCommandFlags>):
   const sourceWarnings = listing?.files.length === 0 ? [`There is no file in ${args[0]}`] : [];
   let hasDrift = false;
   // An export file may have a great many znodes, so its plain import prints only the summary.
-  const isSummaryOnly = listing === undefined && !flags.prune && !flags.exitCode;
+  const isSummaryOnly = listing === undefined && !flags.prune && !dryRun;
   const prompt = await invocation.prompt();
   await withSession(invocation, async (context) => {
     const source = "files" in input ? await readFiles(input, root, flags, context).catch(reject) : input;

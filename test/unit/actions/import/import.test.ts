@@ -376,3 +376,35 @@ test("a write counts only towards the deepest quota", async () => {
     ),
   ).toBeUndefined();
 });
+
+test("a restore names the jobs that return before it writes them, and a copy to a new path does not", async () => {
+  const root = await world.plant("/entry-0000000001");
+  const znodes = ["", "/entry-0000000000", "/entry-0000000001"].map((path) => ({ path, data: null }));
+  const warningsBeforeWriting = async (destination: string): Promise<string[]> => {
+    const warnings: string[] = [];
+    let early: string[] = [];
+    await run(world.zk, destination, znodes, {
+      onWarning: (text) => void warnings.push(text),
+      onPlanned: async () => void (early = [...warnings]),
+    });
+    return early;
+  };
+  expect(await warningsBeforeWriting(root)).toEqual([
+    `This creates 1 sequential znode: ${root}/entry-0000000000. Any job among them that has been finished since will run again`,
+  ]);
+  expect(await warningsBeforeWriting(`${root}/copy`)).toEqual([]);
+});
+
+test.each([true, false])(
+  "an import that loses a race says to run it again (atomic: %s)",
+  async (prefersAtomic) => {
+    const root = await world.plant();
+    const onPlanned = async () => void (await world.zk.create(`${root}/a`));
+    await expect(
+      run(world.zk, root, znodesOf("/a", "/a/b"), { prefersAtomic, onPlanned }),
+    ).rejects.toMatchObject({
+      code: "NODEEXISTS",
+      message: expect.stringContaining(`changed ${root}/a. Run the command again`),
+    });
+  },
+);
