@@ -14,6 +14,7 @@ const SLOW = new Set([
   "docs/guides/maintenance.md",
   "docs/guides/recovery.md",
   "docs/guides/security.md",
+  "docs/guides/teams.md",
   "docs/guides/upgrading.md",
   "docs/internals/simulation.md",
 ]);

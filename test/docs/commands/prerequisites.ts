@@ -71,6 +71,7 @@ ln -s . menagerie
   }),
   "docs/guides/troubleshooting.md": initialised(1),
   "docs/guides/rules.md": initialised(1),
+  "docs/guides/teams.md": initialised(3),
   "docs/guides/recovery.md": initialised(3, { after: "menagerie create /app blue" }),
   "docs/reference/shell.md": {
     hosts: { "old:2181": "localhost:2181", "new:2181": "localhost:2182" },

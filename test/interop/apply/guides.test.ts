@@ -109,7 +109,7 @@ test(
     printf '%s\\n' backup.to=${BACKUPS} backup.passwordFile=/etc/zookeeper/backup.password >>other/zoo.cfg`);
     await site.interruptApply("--dir other", 1);
     expect(await site.stoppedApply()).toContain("files/backup.password was added");
-    await site.follow("maintenance", "Share an ensemble");
+    await site.follow("maintenance", "Share the directory");
     await site.awaitBackup("zk1", "/kept");
     expect(await site.operator("cat other/admin.env")).not.toContain("ensemble");
 
@@ -124,7 +124,7 @@ test(
       { code: 0 },
       { code: 1, text: expect.stringContaining("No host was changed") },
     ]);
-    await site.follow("maintenance", "Share an ensemble");
+    await site.follow("maintenance", "Share the directory");
 
     expect(await site.follow("backup", "Rehearse a restore")).toContain("[kept,");
     await site.eventually("ssh zk9 sudo -S ls /mnt/shared/staging <<<s3cr3t | grep zkbackup");
