@@ -62,6 +62,11 @@ export abstract class SessionMethods {
     return this.#shared.machine.confirmedMs;
   }
 
+  /** The error of a server that lacks this client's data, while the client waits for another. @internal */
+  get rollback(): ConnectionError | undefined {
+    return this.#shared.machine.rollback;
+  }
+
   /** The shortest timeout that any server has granted to the current or last session. @internal */
   get shortestTimeoutMs(): number {
     return this.#shared.machine.shortestTimeoutMs;

@@ -2,7 +2,7 @@ import type { Client, Data, GetResult } from "../../client/index.ts";
 import { ignoreCode } from "../../protocol/is-code.ts";
 import { childOf } from "../../protocol/path.ts";
 import type { Layout } from "../shared/argument-schemas.ts";
-import type { Deadline } from "../shared/deadline.ts";
+import { type Deadline, withRollback } from "../shared/deadline.ts";
 import { abandonOwned, type OwnedZnode, releaseOwned } from "../shared/deletion.ts";
 import { pendingCleanups } from "../shared/pending-cleanups.ts";
 import { isSession, isSessionExpired, retry, retryAcrossSessions } from "../shared/retry.ts";
@@ -97,7 +97,7 @@ export class Contention {
         if (result !== LOST) return result;
       } catch (error) {
         if (place !== undefined) abandonOwned(this.#client, place);
-        if (!isSessionExpired(error)) throw error;
+        if (!isSessionExpired(error)) throw withRollback(this.#client, error);
       }
       await this.#client.when("connected", deadline.options);
     }

@@ -1,7 +1,7 @@
 import { abortSignal, isNumber, type OptionsOf, options, typed } from "../../base/arguments/index.ts";
 import { onAbort } from "../../base/on-abort.ts";
 import { TIMEOUT_MS_MAX } from "../../base/real-time.ts";
-import { AbortedError, type CallOptions, DeadlineError } from "../../client/index.ts";
+import { AbortedError, type CallOptions, type Client, DeadlineError } from "../../client/index.ts";
 
 /** Callers often pass the time they have left, so zero and negative values are allowed and time out immediately. */
 const timeLeft = typed<number>("a number of ms (Infinity for no end)", isNumber);
@@ -107,4 +107,11 @@ export class Deadline {
   #late(): DeadlineError {
     return new DeadlineError(`${this.what} was given up: the deadline has passed`, "not-applied");
   }
+}
+
+/** Adds the cause to the error of a recipe's own deadline, if the client waits because a server lacks its data. */
+export function withRollback<E>(client: Client, error: E): E | DeadlineError {
+  const { rollback } = client;
+  if (rollback === undefined || !(error instanceof DeadlineError) || error.cause !== undefined) return error;
+  return new DeadlineError(`${error.message}, and ${rollback.message}`, error.outcome, rollback);
 }

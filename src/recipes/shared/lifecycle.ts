@@ -8,7 +8,7 @@ import {
   type Outcome,
   ZooKeeperError,
 } from "../../client/index.ts";
-import { Deadline } from "./deadline.ts";
+import { Deadline, withRollback } from "./deadline.ts";
 import { Denials } from "./denials.ts";
 import { type ErrorSink, type ReportOptions, report, warn } from "./report.ts";
 import { isOversized, OVERSIZED_PAUSE_MS } from "./retry.ts";
@@ -199,6 +199,8 @@ export class Lifecycle {
       this.#waiting.add(wake);
       try {
         await deadline.until(woken);
+      } catch (error) {
+        throw withRollback(this.#client, error);
       } finally {
         this.#waiting.delete(wake);
         unstarted?.abort();

@@ -1,6 +1,6 @@
 import { TIMEOUT_MS_MAX } from "../../base/real-time.ts";
 import type { Client, Watch, WatchEvent } from "../../client/index.ts";
-import type { Deadline } from "./deadline.ts";
+import { type Deadline, withRollback } from "./deadline.ts";
 import { resumeAfterDenial } from "./denials.ts";
 import { retryAcrossSessions } from "./retry.ts";
 
@@ -133,6 +133,8 @@ export async function waitFor<T>(
       result = await resumeAfterDenial(client, deadline, () => probe(wakeup));
     }
     return result;
+  } catch (error) {
+    throw withRollback(client, error);
   } finally {
     stop();
   }

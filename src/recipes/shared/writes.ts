@@ -10,7 +10,7 @@ import {
 } from "../../client/index.ts";
 import { ignoreCode, isCode } from "../../protocol/is-code.ts";
 import { ZXID_ZERO } from "../../protocol/zxid.ts";
-import type { Deadline } from "./deadline.ts";
+import { type Deadline, withRollback } from "./deadline.ts";
 import { isConnectionLost, isSession, outcomeOf, repeat, retry, retryAcrossSessions } from "./retry.ts";
 
 /** How long a call still waits for the reply to such a write after its deadline or abort, while it has a connection. */
@@ -63,7 +63,9 @@ export async function sendWrite<T>(
     if (!(await waitWhileConnected(client, reply))) cancel?.abort();
     return reply.catch((error) => {
       const isUnanswered = error instanceof AbortedError || isConnectionLost(error);
-      throw isUnanswered ? (limit as ZooKeeperError).withOutcome(outcomeOf(error)) : error;
+      throw isUnanswered
+        ? withRollback(client, limit as ZooKeeperError).withOutcome(outcomeOf(error))
+        : error;
     });
   }
   return reply;

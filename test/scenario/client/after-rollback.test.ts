@@ -1,8 +1,9 @@
-import { expect, it, vi } from "vitest";
+import { expect, it, onTestFinished, vi } from "vitest";
 import { VirtualClock } from "../../../sim/virtual/virtual-clock.ts";
 import { createPrng } from "../../../src/base/prng.ts";
 import type { ClientPorts } from "../../../src/client/client-ports.ts";
 import type { ConnectOptions } from "../../../src/client/index.ts";
+import { Counter, LeaderLatch, Lock, Queue } from "../../../src/recipes/index.ts";
 import { SimulatedServer } from "../../support/core/simulated-server.ts";
 
 const ADVICE =
@@ -56,4 +57,24 @@ it("the warning and the failed calls of a waiting client name the cause and the 
   ];
   const results = await clock.runUntil(Promise.allSettled(calls));
   expect(results).toMatchObject(calls.map(() => ({ reason: { message: expect.stringMatching(ADVICE) } })));
+});
+
+it("so do the failed calls of its recipes", async () => {
+  const { clock, zk } = await misdirected({});
+  // A recipe's own deadline follows the global timers.
+  vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout", "performance"] });
+  onTestFinished(() => void vi.useRealTimers());
+  const limit = { deadlineMs: 1000 };
+  const calls = [
+    new Lock(zk, "/lock").acquire(limit),
+    new LeaderLatch(zk, "/latch", { onError() {} }).start().lead(limit),
+    new Queue(zk, "/queue").put("item", limit),
+    new Queue(zk, "/queue").take(limit),
+    new Counter(zk, "/counter").add(1, limit),
+  ];
+  const results = Promise.allSettled(calls);
+  await vi.advanceTimersByTimeAsync(1000);
+  expect(await clock.runUntil(results)).toMatchObject(
+    calls.map(() => ({ reason: { message: expect.stringMatching(ADVICE) } })),
+  );
 });
