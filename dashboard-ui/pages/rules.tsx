@@ -38,7 +38,7 @@ export function RulesPage() {
           <>
             {[...new Set([...warnings, ...lastWarnings.value])].map((text) => (
               <Notice key={text} tone="warn">
-                {withCommands(text)}
+                {text}
               </Notice>
             ))}
             {countedOn !== null && (
