@@ -15,6 +15,7 @@ import {
   activityOf,
   findingsOf,
   KIND_NAMES,
+  pauseText,
   problemsFirst,
   stateOf,
 } from "../../src/applications/wording.ts";
@@ -94,11 +95,12 @@ export function tablesOf({
 
 function queueTable(queue: QueueApplication, jobs: readonly QueuedJob[]): TitledTable {
   const retries = queue.retrying > 0 ? `; ${count(queue.retrying)} waiting for a retry` : "";
+  const pause = queue.paused === null ? "" : `; paused ${pauseText(queue.paused, Date.now())}`;
   const rankOf = ({ state }: QueuedJob): number =>
     ["taken", "failed", "interrupted", "waiting", "delayed"].indexOf(state);
   return {
     title: "Queue",
-    summary: activityOf(queue, Date.now()) + retries,
+    summary: activityOf(queue, Date.now()) + retries + pause,
     empty: "No jobs",
     columns: ["State", "Item", "Worker", "Added", "Taken"],
     // The numbers and the rows are read one after the other, so they differ in a busy queue.

@@ -11,13 +11,13 @@ groups:
           summary: The queue {{ $labels.path }} has {{ $value }} dead letters
           description: List them with menagerie apps dead. Fix the cause, and then retry or discard them.
       - alert: MenagerieQueueStalled
-        expr: menagerie_app_queue_oldest_waiting_age_seconds > 900
+        expr: menagerie_app_queue_oldest_waiting_age_seconds > 900 unless menagerie_app_queue_paused == 1
         for: 5m
         labels:
           severity: warning
         annotations:
           summary: A job in {{ $labels.path }} has waited for more than 15 minutes
-          description: The queue has no workers or too few, or its jobs keep failing.
+          description: The queue has no workers or too few, its jobs keep failing, or a quota is full. Run menagerie apps.
       - alert: MenagerieQueueJobStuck
         expr: menagerie_app_queue_oldest_taken_age_seconds > 900
         labels:

@@ -113,7 +113,8 @@ async function list(source: Source, queue: string): Promise<{ dead: Znode | unde
   const root = await source.znode(queue);
   if (root === undefined)
     throw source.hasGaps ? denied : new ActionError(`${queue} does not exist.`, "NONODE");
-  const parts = await source.parts(await source.firstPlace(root), Object.values(QUEUE_ZNODES));
+  const telling = Object.values(QUEUE_ZNODES).filter((name) => name !== QUEUE_ZNODES.keys);
+  const parts = await source.parts(await source.firstPlace(root), telling);
   if (parts.size === 0) throw source.hasGaps ? denied : new ActionError(`${queue} is not a worker queue.`);
   const dead = parts.get(QUEUE_ZNODES.dead);
   if (dead !== undefined && dead.children > APPLICATION_LIMITS.namesMax)

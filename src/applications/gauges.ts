@@ -34,6 +34,7 @@ const GAUGES: readonly Gauge[] = [
   gaugeOf("queue", "queue_retrying_jobs", "The jobs that wait for a retry.", ({ retrying }) => retrying),
   gaugeOf("queue", "queue_delayed_jobs", "The jobs that are not due yet.", ({ delayed }) => delayed),
   gaugeOf("queue", "queue_dead_letters", "The dead letters.", ({ deadLetters }) => deadLetters),
+  gaugeOf("queue", "queue_paused", "1 if the queue is paused.", ({ paused }) => +(paused !== null)),
   gaugeOf(
     "queue",
     "queue_oldest_waiting_age_seconds",
@@ -82,10 +83,11 @@ export function formatGauges({ root, ensemble, timeMs, isComplete, applications 
       : [`# HELP ${name} ${help}`, `# TYPE ${name} gauge`, ...samples.map((sample) => name + sample)];
   const origin = `root=${quoted(root)}${ensemble === undefined ? "" : `,ensemble=${quoted(ensemble)}`}`;
   const search = (value: number): string[] => [`{${origin}} ${value}`];
+  const labelsOf = ({ kind, path }: Application): string => `${origin},kind="${kind}",path=${quoted(path)}`;
   // Two kinds of queues can share a path, but a file must have each series once.
   const byLabels = new Map<string, Application[]>();
   for (const application of applications) {
-    const labels = `{${origin},kind="${application.kind}",path=${quoted(application.path)}}`;
+    const labels = `{${labelsOf(application)}}`;
     byLabels.set(labels, [...(byLabels.get(labels) ?? []), application]);
   }
   const lines = [
@@ -105,6 +107,15 @@ export function formatGauges({ root, ensemble, timeMs, isComplete, applications 
       });
       return family(`menagerie_app_${name}`, help, samples);
     }),
+    family(
+      "menagerie_app_queue_pause_timestamp_seconds",
+      "When the queue was paused, and by whom.",
+      applications.flatMap((each) =>
+        each.kind === "queue" && each.paused !== null
+          ? `{${labelsOf(each)},by=${quoted(each.paused.pausedBy)}} ${each.paused.pausedAtMs / 1000}`
+          : [],
+      ),
+    ),
   ];
   return `${lines.flat().join("\n")}\n`;
 }

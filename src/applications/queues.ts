@@ -4,24 +4,28 @@ import { ageText } from "../base/age-text.ts";
 import { bufferOf } from "../base/decode-text.ts";
 import { wallMs } from "../base/real-time.ts";
 import { textStart } from "../base/shortened.ts";
-import { pathAndAncestors } from "../protocol/path.ts";
-import { hasFailed } from "../recipes/queues/interruptions.ts";
+import { childOf, pathAndAncestors } from "../protocol/path.ts";
+import type { FullQuota } from "../recipes/queues/full-quotas.ts";
+import { attemptStateOf } from "../recipes/queues/interruptions.ts";
 import {
   curatorPriorityQueue,
   curatorQueue,
   kazooQueue,
   zookeeperQueue,
 } from "../recipes/queues/queue-layout.ts";
+import { parsePause } from "../recipes/queues/queue-pause.ts";
 import { DEAD_LETTER_ID, DELAYED_NAME, QUEUE_ZNODES } from "../recipes/queues/worker-layout.ts";
 import { APPLICATION_LIMITS } from "./limits.ts";
 import { removalsOf, stallCheck } from "./queue-stalls.ts";
 import { hasAny, type Recognised, type Recogniser } from "./recogniser.ts";
 import { type ItemParent, type Place, previewable, type Source, type Znode } from "./source.ts";
 import { thresholdMs } from "./thresholds.ts";
-import type { Application, QueueApplication, QueuedJob } from "./types.ts";
-import { amount } from "./wording.ts";
+import type { Application, QueueApplication, QueuedJob, QueuePause } from "./types.ts";
+import { amount, pauseText } from "./wording.ts";
 
 const PARTS: readonly string[] = Object.values(QUEUE_ZNODES);
+/** Many other applications have a znode named `keys`, and a queue never has only that. */
+const TELLING_PARTS: readonly string[] = PARTS.filter((name) => name !== QUEUE_ZNODES.keys);
 const LAYOUTS = [kazooQueue, zookeeperQueue, curatorQueue, curatorPriorityQueue];
 const PREVIEW_CHARS = 200;
 /** A running job is a warning from this many failed attempts, because a single one is common in a healthy queue. */
@@ -45,6 +49,15 @@ interface LaneContent {
   readonly notDue: number;
   /** Whether it has entries, but none with the name of a job. */
   readonly isForeign: boolean;
+}
+
+/** What only a worker queue has. */
+interface WorkerState {
+  readonly deadLetters: number;
+  readonly paused: QueuePause | null;
+  /** The full quotas that cover its znodes, and the one among them that keeps workers from locking a job. */
+  readonly quotas: readonly FullQuota[];
+  readonly lockQuota: FullQuota | undefined;
 }
 
 interface AgeLimits {
@@ -75,7 +88,7 @@ export const plainQueue: Recogniser = async (source, { znode, children, isFirst 
   const read = async (locks?: Znode): Promise<Recognised> => {
     const lanes = [{ items: znode, locks, isDelayed: false }];
     const contents = await readLanes(source, lanes, "sample");
-    return describe(source, znode.path, lanes, contents, 0, { waitingMs, takenMs });
+    return describe(source, znode.path, lanes, contents, undefined, { waitingMs, takenMs });
   };
   const { recheck, ...queue } = await read();
   const own = items.length === children.length ? "all" : [];
@@ -113,7 +126,7 @@ async function hasActiveReplica(source: Source, { path }: Znode): Promise<boolea
 
 /** `WorkerQueue` and `LockingQueue`. */
 export const lockingQueue: Recogniser = async (source, place, thresholds) => {
-  if (!hasAny(place, PARTS)) return undefined;
+  if (!hasAny(place, TELLING_PARTS)) return undefined;
   const parts = await source.parts(place, PARTS);
   const lanes = [laneOf(parts, false)];
   const delayed = parts.get(QUEUE_ZNODES.delayed);
@@ -126,13 +139,37 @@ export const lockingQueue: Recogniser = async (source, place, thresholds) => {
   const ownLanes = lanes.filter((_, at) => !contents[at]!.isForeign);
   if (isEmpty && !hasQueueLayout(place, ownLanes)) return undefined;
   const own = PARTS.filter((name) => !isOtherQueue || name !== QUEUE_ZNODES.delayed);
+  const locks = parts.get(QUEUE_ZNODES.locks);
+  const paused = (locks?.bytes ? parsePause(await source.dataOf(locks)) : undefined) ?? null;
   const { path } = place.znode;
   const limits = {
     waitingMs: thresholdMs(thresholds, "waiting", path),
     takenMs: thresholdMs(thresholds, "taken", path),
   };
-  return { ...describe(source, path, lanes, contents, deadLetters, limits), own };
+  const quotas = await readQuotas(source, path, lanes, contents);
+  return { ...describe(source, path, lanes, contents, { deadLetters, paused, ...quotas }, limits), own };
 };
+
+async function readQuotas(
+  source: Source,
+  path: string,
+  lanes: readonly Lane[],
+  contents: readonly LaneContent[],
+): Promise<Pick<WorkerState, "quotas" | "lockQuota">> {
+  const { items, locks, delayed, dead, keys } = QUEUE_ZNODES;
+  const filled = lanes.flatMap(({ isDelayed }, at) =>
+    contents[at]!.total === 0 ? [] : isDelayed ? childOf(path, delayed) : path,
+  );
+  if (filled.length === 0) return { quotas: [], lockQuota: undefined };
+  const full = await source.fullQuotas([
+    ...[locks, items].flatMap((name) => filled.map((lane) => childOf(lane, name))),
+    ...[dead, keys].map((name) => childOf(path, name)),
+  ]);
+  return {
+    quotas: [...new Map(full.flatMap((quota) => (quota ? [[quota.path, quota]] : []))).values()],
+    lockQuota: full.slice(0, filled.length).find((quota) => quota !== undefined),
+  };
+}
 
 /** Tells a queue that is named `delayed` from its parent's lane of that name, which has only jobs with due times. */
 async function isWholeQueue(source: Source, inner: Parts, outer: Parts): Promise<boolean> {
@@ -204,7 +241,7 @@ async function readLane(source: Source, lane: Lane, unlockedMax: number): Promis
   const items = await source.stats(lane.items, names);
   // A job that was taken after the locks were read looks interrupted. By now it has a lock, or its attempt has ended.
   const doubtful = [...items.values()]
-    .filter((item) => stateOf(item, locks.get(item.name)) === "interrupted")
+    .filter((item) => attemptStateOf(item, locks.get(item.name)) === "interrupted")
     .map(({ name }) => name);
   for (const [name, lock] of await source.stats(lane.locks, doubtful)) locks.set(name, lock);
   for (const name of doubtful) items.delete(name);
@@ -214,7 +251,7 @@ async function readLane(source: Source, lane: Lane, unlockedMax: number): Promis
     if (znode === undefined) return [];
     const lock = locks.get(name);
     const dueMs = lane.isDelayed ? dueTimeOf(name) : null;
-    const state = stateOf(znode, lock) ?? ((dueMs ?? 0) > nowMs ? "delayed" : "waiting");
+    const state = attemptStateOf(znode, lock) ?? ((dueMs ?? 0) > nowMs ? "delayed" : "waiting");
     const { path, version: attempts, ctime: addedAtMs } = znode;
     const [lockedAtMs, session] = [lock?.ctime ?? null, lock?.owner ?? null];
     return { znode, path, state, attempts, addedAtMs, dueMs, lockedAtMs, session } as const;
@@ -227,21 +264,15 @@ async function readLane(source: Source, lane: Lane, unlockedMax: number): Promis
   };
 }
 
-/** A job stays locked during its backoff. A worker counts an attempt in the job's version once it has the lock. */
-function stateOf(item: Znode, lock: Znode | undefined): QueuedJob["state"] | undefined {
-  if (item.version === 0) return lock && "taken";
-  if (hasFailed(item)) return "failed";
-  return lock !== undefined && item.mzxid > lock.czxid ? "taken" : "interrupted";
-}
-
 function describe(
   source: Source,
   path: string,
   lanes: readonly Lane[],
   contents: readonly LaneContent[],
-  deadLetters: number,
+  worker: WorkerState | undefined,
   { waitingMs, takenMs }: AgeLimits,
 ): Recognised {
+  const { deadLetters = 0, paused = null, quotas = [], lockQuota } = worker ?? {};
   const jobs = contents.flatMap((content) => content.jobs);
   const sum = (field: "total" | "notDue"): number => contents.reduce((all, each) => all + each[field], 0);
   const taken = jobs.filter(({ state }) => state === "taken");
@@ -251,7 +282,8 @@ function describe(
   const oldestTakenSinceMs = earliest(taken.flatMap(({ lockedAtMs }) => lockedAtMs ?? []));
   const dueSince = (some: typeof jobs): number | null =>
     earliest(some.map((job) => job.dueMs ?? job.addedAtMs));
-  const warnings: string[] = [];
+  const warnings = quotas.map(({ text }) => text);
+  if (paused !== null) warnings.unshift(`Paused ${pauseText(paused, wallMs())}`);
   if (oldestTakenSinceMs !== null && wallMs() - oldestTakenSinceMs >= takenMs)
     warnings.push(`A job has not finished after ${ageText(wallMs() - oldestTakenSinceMs)}`);
   const aheadMs =
@@ -267,6 +299,8 @@ function describe(
     problems: deadLetters > 0 ? [{ code: "dead-letters", message: amount(deadLetters, "dead letter") }] : [],
     warnings,
     isComplete: !source.hasGaps,
+    isPausable: worker !== undefined,
+    paused,
     taken: taken.length,
     waiting: Math.max(waiting.length, sum("total") - sum("notDue") - taken.length),
     retrying,
@@ -282,6 +316,7 @@ function describe(
     recheck: stallCheck(source, application, {
       sinceMs: dueSince(waiting.filter(({ lockedAtMs }) => lockedAtMs === null)),
       limitMs: waitingMs,
+      lockQuota,
       items: lanes.flatMap(({ items }) => items ?? []),
       locks: lanes.flatMap(({ locks }) => locks ?? []),
     }),

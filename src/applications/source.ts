@@ -6,6 +6,7 @@ import { nextTurn } from "../base/pacing.ts";
 import type { Client } from "../client/index.ts";
 import { DENIED_PATHS_MAX, type ScannedStat, scannedStat } from "../protocol/children-scan.ts";
 import { childOf, nameOf } from "../protocol/path.ts";
+import { type FullQuota, fullQuotas } from "../recipes/queues/full-quotas.ts";
 import { APPLICATION_LIMITS } from "./limits.ts";
 import type { Coverage, Omitted } from "./types.ts";
 
@@ -222,6 +223,13 @@ export class Source {
 
   async dataOf(znode: Znode | undefined): Promise<Uint8Array | undefined> {
     return znode && (await this.data([znode])).get(znode.path);
+  }
+
+  /** The quota that covers each of these paths, if it is full. One that may not be read is no gap of the search. */
+  fullQuotas(paths: readonly string[]): Promise<(FullQuota | undefined)[]> {
+    const { client, signal } = this.#reading;
+    this.#reading.cost++;
+    return fullQuotas(client, paths, { signal });
   }
 
   #noteDenied(path: string): undefined {

@@ -5,6 +5,7 @@
 export interface Problem {
   readonly code:
     | "dead-letters"
+    | "full-quota"
     | "failed-run"
     | "no-workers"
     | "unowned-partitions"
@@ -22,8 +23,24 @@ interface Found {
   readonly isComplete: boolean;
 }
 
+export interface QueuePause {
+  /** As that client has named itself. */
+  readonly pausedBy: string;
+  readonly pausedAtMs: number;
+}
+
+/** What a pause or a resume has done. */
+export interface PauseChange {
+  /** False if the queue was in that state already. */
+  readonly hasChanged: boolean;
+  readonly paused: QueuePause | null;
+}
+
 export interface QueueApplication extends Found {
   readonly kind: "queue";
+  /** Whether it has the layout of a `WorkerQueue`. */
+  readonly isPausable: boolean;
+  readonly paused: QueuePause | null;
   /** The jobs that a consumer is working on. */
   readonly taken: number;
   /** The jobs that are due and not taken, including those that wait for a retry. */

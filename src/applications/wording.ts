@@ -1,6 +1,14 @@
 // The words that the command and the dashboard share. The pages use this file too, so it must not depend on Node.js.
 import { ageText } from "../base/age-text.ts";
-import type { Application, Coverage, Omitted, Problem, RepairCounts } from "./types.ts";
+import type {
+  Application,
+  Coverage,
+  Omitted,
+  PauseChange,
+  Problem,
+  QueuePause,
+  RepairCounts,
+} from "./types.ts";
 
 export const KIND_NAMES: Readonly<Record<Application["kind"], string>> = {
   queue: "Queue",
@@ -109,6 +117,19 @@ export function gapsOf({ denied, cutShort }: Coverage): string[] {
     ...(cutShort.count > 0 ? [`The search was cut short below ${listed(cutShort)}.`] : []),
     ...(denied.count > 0 ? [`Permission to read was denied for ${listed(denied)}.`] : []),
   ];
+}
+
+/** `by digest:ann 5 min ago`. */
+export function pauseText({ pausedBy, pausedAtMs }: QueuePause, nowMs: number): string {
+  return `by ${pausedBy} ${ageText(Math.max(0, nowMs - pausedAtMs))} ago`;
+}
+
+/** What a pause or a resume has done. */
+export function pauseChangeText(queue: string, { hasChanged, paused }: PauseChange, nowMs: number): string {
+  if (paused === null) return hasChanged ? `Resumed ${queue}.` : `${queue} is not paused.`;
+  return hasChanged
+    ? `Paused ${queue}. Running jobs finish, and producers continue.`
+    : `${queue} was already paused ${pauseText(paused, nowMs)}.`;
 }
 
 /** What a retry or a discard has done. */

@@ -9,6 +9,7 @@ import { type Pieces, type Responses, TABLE_PAGE_SIZE } from "./shared/api.ts";
 // These load recipes, which the other pages do not need.
 const loadSearch = () => import("../applications/search.ts");
 const loadDeadLetters = () => import("../applications/dead-letters.ts");
+const loadPause = () => import("../applications/pause.ts");
 
 /** The Tree page asks about every znode that is opened, so it searches far only below names that promise applications. */
 const PROMISING_NAME = /job|cron|schedul|servic|discover|registr|queue|dubbo/i;
@@ -57,6 +58,15 @@ export async function repairDeadLetters({ validate, client }: PageCall): Promise
     if (failure === undefined || error instanceof CallRejectedError) throw error;
     return { ...counts, failure };
   }
+}
+
+export async function pauseOrResume({ validate, client }: PageCall): Promise<Responses["pause"]> {
+  const { path: queue, action } = validate(ARGUMENTS.pause);
+  return (await loadPause()).changePause(await client(), {
+    queue,
+    action,
+    unnamed: "a user of the dashboard",
+  });
 }
 
 async function limited<T>(call: PageCall, read: (client: Client) => Promise<T>): Promise<T> {

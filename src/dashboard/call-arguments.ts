@@ -84,6 +84,7 @@ export const ARGUMENTS = {
     order: oneOf(...DEAD_LETTER_ORDERS).default("failed"),
     direction: oneOf("ascending", "descending").default("descending"),
   }),
+  pause: strictOptions({ path, action: oneOf("pause", "resume").required() }),
   repair: strictOptions({
     path,
     action: oneOf("retry", "discard").required(),

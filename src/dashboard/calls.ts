@@ -6,6 +6,7 @@ import { wallMs } from "../base/real-time.ts";
 import { MENAGERIE_VERSION } from "../base/version.ts";
 import type { Client } from "../client/index.ts";
 import {
+  pauseOrResume,
   readApplicationsAt,
   readDeadLetterIds,
   readDeadLetters,
@@ -116,6 +117,7 @@ export const CALLS: { readonly [Name in keyof Responses]: (call: PageCall) => Pr
   deadLetters: readDeadLetters,
   deadLetterIds: readDeadLetterIds,
   repair: repairDeadLetters,
+  pause: pauseOrResume,
   async changes({ site, validate, client }) {
     const { after, path, values } = validate(ARGUMENTS.changes);
     const page = await site.changes(await client(), after, values === "include");

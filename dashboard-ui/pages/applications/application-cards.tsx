@@ -11,6 +11,7 @@ import { plural } from "../../values/format.ts";
 import { nameOf, parentOf } from "../../values/paths.ts";
 import { jobTable, listTable, tablesOf } from "../../viewers/application-tables.ts";
 import { DeadLettersCard } from "./dead-letters-card.tsx";
+import { PauseButton } from "./pause-button.tsx";
 import { thresholds } from "./thresholds.ts";
 
 /** Names of children that make a table likely enough for a placeholder. */
@@ -73,11 +74,17 @@ function Tables(props: { path: string; isLikely: boolean; revision: number; show
         const letters = application.kind === "queue" && (
           <DeadLettersCard queue={path} count={application.deadLetters} />
         );
+        const actions = (
+          <>
+            {application.kind === "queue" && <PauseButton queue={application} />}
+            {link}
+          </>
+        );
         return (
           <Fragment key={application.kind}>
             {letters}
             {tables.map((table, at) => (
-              <TableCard key={table.title} title={table.title} table={table} actions={at === 0 && link} />
+              <TableCard key={table.title} title={table.title} table={table} actions={at === 0 && actions} />
             ))}
           </Fragment>
         );

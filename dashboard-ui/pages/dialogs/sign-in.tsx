@@ -7,6 +7,7 @@ import { call, failureOf, token } from "../../state/api.ts";
 import { route } from "../../state/route.ts";
 import { about, isSigningIn } from "../../state/visitor.ts";
 import { validatePath } from "../../values/paths.ts";
+import { closePause } from "../applications/pause-button.tsx";
 import { closeRepair } from "../applications/repair-dialog.tsx";
 import { closeDialog } from "./requested.tsx";
 
@@ -43,6 +44,7 @@ export function SignInDialog() {
     if (hasSucceeded.current) return;
     closeDialog();
     closeRepair();
+    closePause();
   };
   const skipPassword = async (): Promise<void> => {
     try {

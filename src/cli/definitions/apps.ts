@@ -2,11 +2,12 @@ import { parseThreshold, type Threshold } from "../../applications/thresholds.ts
 import type { DeadFlags, RepairFlags } from "../commands/apps/dead-letters.ts";
 import type { AppsFlags } from "../commands/apps/list.ts";
 import { type ArgumentDefinition, type CommandDefinition, defineCommand } from "../frame/definition.ts";
-import { SESSION_FLAGS, YES_FLAG } from "../frame/flags.ts";
+import { SESSION_FLAGS, type SessionFlags, YES_FLAG } from "../frame/flags.ts";
 import { nonEmpty, repeated, wholeNumber } from "../frame/values.ts";
 import { NOT_EXAMINED } from "./monitor.ts";
 
 const load = () => import("../commands/apps/dead-letters.ts");
+const loadPause = () => import("../commands/apps/pause.ts");
 
 const QUEUE: ArgumentDefinition = { syntax: "<queue>", description: "the queue's path", complete: "znode" };
 const IDS: ArgumentDefinition = { syntax: "[ids...]", description: "ids from `menagerie apps dead`" };
@@ -59,6 +60,26 @@ const discard = defineCommand<RepairFlags>({
     "menagerie apps discard /shop/orders --all",
   ],
   run: async (invocation) => (await load()).repair("discard", invocation),
+});
+
+const pause = defineCommand<SessionFlags>({
+  name: "pause",
+  summary: "keep a queue's workers from starting jobs; running jobs finish, and producers continue",
+  details:
+    "Only a WorkerQueue obeys a pause. Consumers of kazoo, a LockingQueue or Menagerie 0.10.0 ignore it.",
+  args: [QUEUE],
+  flags: SESSION_FLAGS,
+  examples: ["menagerie apps pause /shop/orders"],
+  run: async (invocation) => (await loadPause()).pauseOrResume("pause", invocation),
+});
+
+const resume = defineCommand<SessionFlags>({
+  name: "resume",
+  summary: "end a queue's pause",
+  args: [QUEUE],
+  flags: SESSION_FLAGS,
+  examples: ["menagerie apps resume /shop/orders"],
+  run: async (invocation) => (await loadPause()).pauseOrResume("resume", invocation),
 });
 
 /** `menagerie apps`. */
@@ -119,6 +140,6 @@ export const apps: CommandDefinition = defineCommand<AppsFlags>({
     "menagerie apps /shop --warn-last-run 26h --warn-taken /shop/videos=2h",
     "menagerie apps /shop --prometheus-file /var/lib/node_exporter/shop.prom",
   ],
-  subcommands: [dead, retry, discard],
+  subcommands: [dead, retry, discard, pause, resume],
   run: async (invocation) => (await import("../commands/apps/list.ts")).listApplications(invocation),
 });

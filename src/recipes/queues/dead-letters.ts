@@ -1,4 +1,12 @@
-import { type ACL, type Client, KeeperError, op, Perms, zxidToHex } from "../../client/index.ts";
+import {
+  type ACL,
+  type Client,
+  KeeperError,
+  op,
+  Perms,
+  type WriteOp,
+  zxidToHex,
+} from "../../client/index.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import { ignoreCode, isCode } from "../../protocol/is-code.ts";
 import { childOf, nameOf } from "../../protocol/path.ts";
@@ -8,9 +16,27 @@ import { failureText } from "../shared/failure-text.ts";
 import { retryAcrossSessions } from "../shared/retry.ts";
 import type { ValueFormat } from "../shared/value-format.ts";
 import { retryWrite, sendWrite } from "../shared/writes.ts";
-import { childrenIfExists, ensurePersistent, mapCalls, readIfExists } from "../shared/znode-calls.ts";
+import {
+  childrenIfExists,
+  ensurePersistent,
+  mapCalls,
+  readIfExists,
+  readStat,
+} from "../shared/znode-calls.ts";
+import { ItemStore } from "./item-store.ts";
+import { ItemValues } from "./item-values.ts";
+import { kazooQueue } from "./queue-layout.ts";
 import type { TakenItem } from "./taken-item.ts";
-import { DEAD_LETTER_ID, FAILURE, parseFailure, QUEUE_ZNODES } from "./worker-layout.ts";
+import {
+  DEAD_LETTER_ID,
+  FAILURE,
+  JOB_ID,
+  jobIdOf,
+  keyRecordText,
+  parseFailure,
+  QUEUE_ZNODES,
+  retryRecordName,
+} from "./worker-layout.ts";
 
 /** A job that has failed too often, or whose data is invalid. */
 export interface DeadLetter<T> {
@@ -28,19 +54,20 @@ export interface DeadLetter<T> {
   readonly failedAtMs: number;
 }
 
-const JOB_ID = /^entry-\d{3}-(?:\d{13}-)?\d{10}$/;
-
 /** Keeps a worker queue's dead letters. Each move from or to the queue is one txn, so no job is lost or doubled. */
 export class DeadLetters<T> {
   readonly #client: Client;
   readonly #path: string;
-  readonly #entries: string;
+  readonly #entries: ItemStore<Uint8Array>;
+  readonly #keys: string;
   readonly #format: ValueFormat<T>;
 
   constructor(client: Client, queue: string, format: ValueFormat<T>) {
     this.#client = client;
     this.#path = childOf(queue, QUEUE_ZNODES.dead);
-    this.#entries = childOf(queue, QUEUE_ZNODES.items);
+    const values = new ItemValues<Uint8Array>(queue, { client });
+    this.#entries = new ItemStore(client, childOf(queue, QUEUE_ZNODES.items), kazooQueue, values);
+    this.#keys = childOf(queue, QUEUE_ZNODES.keys);
     this.#format = format;
   }
 
@@ -83,26 +110,46 @@ export class DeadLetters<T> {
     if (stored === undefined) return false;
     const acl = isRetried ? await this.#aclOf(path, deadline) : undefined;
     if (isRetried && acl === undefined) return false;
-    const entry = op.create(childOf(this.#entries, prefix), {
-      data: stored.data,
-      mode: "persistent-sequential",
-      acl,
-    });
     const failure = stored.stat.numChildren > 0 ? [op.delete(childOf(path, FAILURE))] : [];
     const deletions = [...failure, op.delete(path)];
-    const operations = isRetried ? [...deletions, entry] : deletions;
     return retryWrite(this.#client, deadline, async (mayBeApplied) => {
       for (;;) {
+        const creations =
+          acl === undefined ? [] : await this.#newJob(id, prefix, { data: stored.data, acl }, deadline);
+        const operations = [...deletions, ...creations];
         try {
           await sendWrite(this.#client, deadline, (call) => this.#client.multi(operations, call));
           return true;
         } catch (error) {
           if (!isCode(error, "NONODE")) throw error;
           if ((error as KeeperError).index! < deletions.length) return mayBeApplied;
-          await ensurePersistent(this.#client, this.#entries, deadline);
+          await ensurePersistent(this.#client, this.#entries.path, deadline);
         }
       }
     });
+  }
+
+  /** Whether the job with this id is a dead letter. */
+  async has(jobId: string, deadline: Deadline): Promise<boolean> {
+    return (await this.#latestOf(jobId, deadline)) !== "";
+  }
+
+  /** The operations that add a dead letter's job again. In a queue with keys, they pass a key on to the new job. */
+  async #newJob(
+    letterId: string,
+    prefix: string,
+    job: { readonly data: Uint8Array | null; readonly acl: readonly ACL[] },
+    deadline: Deadline,
+  ): Promise<WriteOp[]> {
+    const entries = this.#entries;
+    if ((await readStat(this.#client, this.#keys, deadline)) === null)
+      return [op.create(childOf(entries.path, prefix), { ...job, mode: "persistent-sequential" })];
+    const { name: id } = await entries.reserve(Number(prefix.slice(-4, -1)), deadline);
+    const record = keyRecordText({ id, keepMs: 0, finished: 0 });
+    return [
+      op.create(childOf(entries.path, id), job),
+      op.create(childOf(this.#keys, retryRecordName(jobIdOf(letterId), id)), { data: record }),
+    ];
   }
 
   /** Resolves with an ACL that can be copied, or with undefined if the znode is gone. */

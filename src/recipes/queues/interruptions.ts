@@ -11,8 +11,21 @@ interface StoredJob {
 }
 
 /** Whether the handler of the latest attempt has failed. */
-export function hasFailed({ version, aversion }: Pick<Stat, "version" | "aversion">): boolean {
+function hasFailed({ version, aversion }: Pick<Stat, "version" | "aversion">): boolean {
   return version > 0 && aversion >= version;
+}
+
+/**
+ * The state of a job's latest attempt, or undefined if it has had none. A job stays locked during its backoff, and a
+ * worker counts an attempt in the job's version once it has the lock.
+ */
+export function attemptStateOf(
+  job: Pick<Stat, "version" | "aversion"> & { readonly mzxid: number },
+  lock: { readonly czxid: number } | undefined,
+): "taken" | "failed" | "interrupted" | undefined {
+  if (job.version === 0) return lock && "taken";
+  if (hasFailed(job)) return "failed";
+  return lock !== undefined && job.mzxid > lock.czxid ? "taken" : "interrupted";
 }
 
 /** Whether the last two attempts were interrupted. A single interruption is usually a deployment or an outage. */

@@ -1,13 +1,13 @@
 import { type OptionsOf, oneOf, options } from "../../base/arguments/index.ts";
-import type { CallOptions, Client, Zxid } from "../../client/index.ts";
+import { type CallOptions, type Client, op, type Zxid } from "../../client/index.ts";
 import { ignoreCode, isCode } from "../../protocol/is-code.ts";
-import { childOf } from "../../protocol/path.ts";
+import { childOf, sequenceSuffix } from "../../protocol/path.ts";
 import { ownData } from "../shared/argument-schemas.ts";
 import { Deadline, startDeadline, WAIT, type WaitOptions } from "../shared/deadline.ts";
 import { deleteCurrent } from "../shared/deletion.ts";
 import { pendingCleanups } from "../shared/pending-cleanups.ts";
 import { isClientFull, isSessionRenewed, outcomeOf, retryAcrossSessions } from "../shared/retry.ts";
-import { isCounterAtEnd, isEndSuffix, sequenceEndError } from "../shared/sequence-end.ts";
+import { creationCount, isCounterAtEnd, isEndSuffix, sequenceEndError } from "../shared/sequence-end.ts";
 import { type Wakeup, waitFor, waitUntil } from "../shared/wakeup.ts";
 import { retryWrite, sendWrite } from "../shared/writes.ts";
 import { childrenIfExists, readStat } from "../shared/znode-calls.ts";
@@ -71,7 +71,9 @@ export class ItemStore<T> {
     const data = encoded instanceof Promise ? await deadline.until(encoded) : encoded;
     const path = childOf(this.path, this.#layout.prefixOf(priority));
     const bytes = this.#layout.encode(itemBytes(ownData(data ?? "")));
-    const create = () => this.#create(path, bytes, deadline);
+    const send = (call: CallOptions) =>
+      this.#client.create(path, { data: bytes, mode: "persistent-sequential", ...call });
+    const create = async () => (await this.#create(send, deadline)).path;
     const created = await (options.onLoss === "again"
       ? retryWrite(this.#client, deadline, create)
       : create());
@@ -80,15 +82,34 @@ export class ItemStore<T> {
     throw sequenceEndError(this.path);
   }
 
-  async #create(path: string, bytes: Uint8Array, deadline: Deadline): Promise<string> {
+  /**
+   * Takes the next sequence number without adding an item. Resolves with a name that no other put will get, and with the
+   * servers' time. The parent's version counts the reservations, so that a consumer can tell them from new items.
+   * @throws MisuseError if the queue's sequence counter has reached its end
+   */
+  async reserve(
+    priority: number,
+    deadline: Deadline,
+  ): Promise<{ readonly name: string; readonly atMs: number }> {
+    const marker = childOf(this.path, "reservation");
+    const operations = [op.create(marker), op.delete(marker), op.set(this.path, "")] as const;
+    const send = () => this.#create((call) => this.#client.multi(operations, call), deadline);
+    const [, , { stat }] = await retryAcrossSessions(this.#client, send, deadline);
+    if (isCounterAtEnd(stat)) throw sequenceEndError(this.path);
+    return {
+      name: this.#layout.prefixOf(priority) + sequenceSuffix(creationCount(stat) - 1),
+      atMs: stat.mtime,
+    };
+  }
+
+  /** Sends a write that creates a child, in the order of the calls. */
+  async #create<R>(send: (call: CallOptions) => Promise<R>, deadline: Deadline): Promise<R> {
     const order = this.#putOrder;
     const callNumber = order.nextNumber();
     if (order.isBlocked) await deadline.until(order.resumed(callNumber));
     for (;;) {
       try {
-        const create = (call: CallOptions) =>
-          this.#client.create(path, { data: bytes, mode: "persistent-sequential", ...call });
-        return (await sendWrite(this.#client, deadline, create)).path;
+        return await sendWrite(this.#client, deadline, send);
       } catch (error) {
         if (isCode(error, "NONODE")) await deadline.until(order.created(callNumber));
         else if (isClientFull(error)) await deadline.until(order.resumed(callNumber));

@@ -9,6 +9,8 @@ const SEQUENCE_DIGITS = 10;
 const TEST_COST = 3;
 /** How many items are expected to be deleted during one round trip. */
 const LOOKAHEAD = 4;
+/** How many numbers are expected to be taken between a reservation and the creation of its item, at a low rate. */
+const RESERVATION_MARGIN = 16;
 
 /** `contended` means that other consumers took items during the update, and `stale` that a new listing is required. */
 export type IndexUpdate = "current" | "contended" | "stale";
@@ -18,7 +20,7 @@ export type IndexUpdate = "current" | "contended" | "stale";
  * existed when the update began, so claiming its names in order is equivalent to claiming those of a new listing:
  *
  * - A name is removed only when a read shows that it is gone. The parent's Stat counts deletions but does not name them.
- * - Every create that the Stat counts must be found under its sequence number, or the index is stale.
+ * - Every item that the Stat counts must be found under its sequence number, or the index is stale.
  * - Every update lists the locks.
  */
 export class QueueIndex {
@@ -35,6 +37,8 @@ export class QueueIndex {
   #stat: Stat;
   /** The first sequence number that the index does not cover. */
   #nextSequence: number;
+  /** The number of items ever created that the index covers. */
+  #coveredCount: number;
 
   constructor(reads: QueueReads, stat: Stat, names: readonly string[], locked: Set<string>) {
     this.#reads = reads;
@@ -44,6 +48,12 @@ export class QueueIndex {
     this.#locked = locked;
     this.#stat = stat;
     this.#nextSequence = creationCount(stat);
+    this.#coveredCount = this.createdCount;
+  }
+
+  /** The number of items that have ever been created. */
+  get createdCount(): number {
+    return creationCount(this.#stat) - this.#reads.reservationCount(this.#stat);
   }
 
   /** The latest Stat of the items' parent. */
@@ -82,7 +92,11 @@ export class QueueIndex {
     if (isParallel && tested.length * TEST_COST > this.#stat.numChildren) return "stale";
     let existing = await this.#read(tested, deadline);
     const takenCount = this.#takenCount;
-    let newCount = creationCount(this.#stat) - this.#nextSequence;
+    let newCount = this.#newCount;
+    if (existing !== undefined && newCount > 0 && this.#reads.reservationCount(this.#stat) > 0) {
+      existing = await this.#addReserved(this.first(size + LOOKAHEAD, skipped), deadline);
+      newCount = 0;
+    }
     for (let lookahead = LOOKAHEAD; existing !== undefined && newCount >= 0; lookahead *= 2) {
       const isHeadKnown =
         this.#deletedCount === 0 || this.first(size, skipped).every((name) => existing!.has(name));
@@ -92,32 +106,59 @@ export class QueueIndex {
         ? size
         : size - 1 + Math.max(0, this.#deletedCount - deletedBefore) + lookahead;
       if ((count + newCount * this.#prefixes.length) * TEST_COST > this.#stat.numChildren) break;
-      const guessed = this.#nextNames(newCount);
+      const guessed = this.#namesFrom(this.#nextSequence, newCount);
       existing = await this.#read([...this.first(count, skipped), ...guessed], deadline);
       const knownCount = this.#names.all.length;
       for (const name of guessed) if (existing?.has(name)) this.#names.add(name);
       // A missing item has been deleted or has a new priority, and only a listing shows which.
       if (this.#names.all.length !== knownCount + newCount) break;
       this.#nextSequence += newCount;
+      this.#coveredCount += newCount;
       newCount = 0;
     }
     return "stale";
   }
 
+  /**
+   * Adds the new items of a queue in which numbers are reserved, and tests `head` too. Such an item appears later than its
+   * number, so the search begins earlier. It may then find items that the last Stat has not counted, which could hide a
+   * missing one. So it also looks ahead, and compares what it has found with the Stat of the same read.
+   */
+  async #addReserved(head: readonly string[], deadline: Deadline): Promise<ReadonlySet<string> | undefined> {
+    const advance = creationCount(this.#stat) - this.#nextSequence;
+    const margin = RESERVATION_MARGIN + advance;
+    const count = advance + 2 * margin;
+    if (count * this.#prefixes.length * TEST_COST > this.#stat.numChildren) return undefined;
+    const guessed = this.#namesFrom(Math.max(0, this.#nextSequence - margin), count).filter(
+      (name) => !this.#names.has(name),
+    );
+    const existing = await this.#read([...head, ...guessed], deadline);
+    const found = guessed.filter((name) => existing?.has(name));
+    if (found.length !== this.#newCount) return undefined;
+    for (const name of found) this.#names.add(name);
+    this.#coveredCount = this.createdCount;
+    this.#nextSequence = creationCount(this.#stat);
+    return existing;
+  }
+
+  /** The number of new items whose names are not known yet. */
+  get #newCount(): number {
+    return this.createdCount - this.#coveredCount;
+  }
+
   /** The number of deletions whose names are not known yet. */
   get #deletedCount(): number {
-    const newCount = creationCount(this.#stat) - this.#nextSequence;
-    return this.#names.all.length + this.#foreignCount + newCount - this.#stat.numChildren;
+    return this.#names.all.length + this.#foreignCount + this.#newCount - this.#stat.numChildren;
   }
 
   /** The number of children that are locked or have ever been deleted. */
   get #takenCount(): number {
-    return creationCount(this.#stat) - this.#stat.numChildren + this.#locked.size;
+    return this.createdCount - this.#stat.numChildren + this.#locked.size;
   }
 
-  #nextNames(count: number): string[] {
+  #namesFrom(sequence: number, count: number): string[] {
     const suffixes = Array.from({ length: count }, (_, at) =>
-      String(this.#nextSequence + at).padStart(SEQUENCE_DIGITS, "0"),
+      String(sequence + at).padStart(SEQUENCE_DIGITS, "0"),
     );
     return this.#prefixes.flatMap((prefix) => suffixes.map((suffix) => prefix + suffix));
   }

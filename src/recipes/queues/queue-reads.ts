@@ -43,6 +43,11 @@ export class QueueReads {
     this.#paths = paths;
   }
 
+  /** How many sequence numbers have been reserved. Only a locking queue's parent is written for nothing else. */
+  reservationCount({ version }: Stat): number {
+    return this.#paths.locks === undefined ? 0 : version;
+  }
+
   /** Lists the items' parent. With `wakeup` it watches the parent, and creates it if it is missing. */
   async items(deadline: Deadline, wakeup?: Wakeup): Promise<ChildrenResult | undefined> {
     const { items } = this.#paths;

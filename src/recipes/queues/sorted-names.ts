@@ -15,6 +15,10 @@ export class SortedNames {
     return this.#names[this.#countUpTo(name)];
   }
 
+  has(name: string): boolean {
+    return this.#names[this.#countUpTo(name) - 1] === name;
+  }
+
   add(name: string): void {
     const at = this.#countUpTo(name);
     if (this.#names[at - 1] !== name) this.#names.splice(at, 0, name);

@@ -111,9 +111,13 @@ export class TakenItem<T = Uint8Array> implements AsyncDisposable {
     throw unanswered;
   }
 
-  /** @internal Increments the version of the item's znode. Resolves with false if the item is no longer ours. */
-  async incrementVersion(): Promise<boolean> {
+  /**
+   * @internal Increments the version of the item's znode. Resolves with false if the item is no longer ours, or one of
+   * the `checks` fails.
+   */
+  async incrementVersion(...checks: readonly WriteOp[]): Promise<boolean> {
     const operations = [
+      ...checks,
       op.check(this.#hold.path),
       op.set(this.path, this.data, { version: this.stat.version }),
     ];

@@ -39,6 +39,12 @@ export function readIfExists(
   return readZnode(client, path, deadline, wakeup).catch(ignoreCode("NONODE"));
 }
 
+/** Like {@link readIfExists}, after a sync, because the client's server may not yet have applied the latest write. */
+export function readLatest(client: Client, path: string, deadline: Deadline): Promise<GetResult | undefined> {
+  const read = () => client.get(path, { ...deadline.options, linearizable: true });
+  return retryAcrossSessions(client, read, deadline).catch(ignoreCode("NONODE"));
+}
+
 export function readStat(
   client: Client,
   path: string,

@@ -31,19 +31,19 @@ afterAll(async () => {
   await fixture?.[Symbol.asyncDispose]();
 });
 
-async function checkPage(name: string): Promise<void> {
+async function checkPage(name: string, shown = tab): Promise<void> {
   for (const [size, colorScheme] of [
     [NARROW, process.env.SCREENSHOTS_INVERTED ? "light" : "dark"],
     [WIDE, process.env.SCREENSHOTS_INVERTED ? "dark" : "light"],
   ] as const) {
-    await tab.page.setViewportSize(size);
-    await tab.page.emulateMedia({ colorScheme });
+    await shown.page.setViewportSize(size);
+    await shown.page.emulateMedia({ colorScheme });
     const { SCREENSHOTS } = process.env;
-    if (SCREENSHOTS) await tab.page.screenshot({ path: `${SCREENSHOTS}/${name}-${size.width}.png` });
-    expect([...(await tab.violations()), ...tab.problems]).toEqual([]);
+    if (SCREENSHOTS) await shown.page.screenshot({ path: `${SCREENSHOTS}/${name}-${size.width}.png` });
+    expect([...(await shown.violations()), ...shown.problems]).toEqual([]);
     const isCut =
       "[...document.querySelectorAll('.scroller:has(.viewer)')].some((s) => s.scrollWidth > s.clientWidth)";
-    expect(await tab.page.evaluate(isCut), "a column is out of view").toBe(false);
+    expect(await shown.page.evaluate(isCut), "a column is out of view").toBe(false);
   }
 }
 
@@ -86,6 +86,28 @@ test("a cancelled sign-in also cancels the repair that has asked for it", async 
   await visitor.see("No password");
   await visitor.see("410 Gone");
   expect(await dialog.count()).toBe(0);
+});
+
+test("a queue is paused after a sign-in, shows by whom, and is resumed", async () => {
+  await using visitor = await Tab.open(browser, fixture.urlOf(1));
+  const pause = async () => (await zk.getText("/shop/hooks/taken")).value;
+  await visitor.go("applications/shop/hooks", "Attempt 1 failed");
+  await visitor.press("Pause");
+  await visitor.page
+    .getByRole("dialog")
+    .getByRole("button", { name: /without a password/i })
+    .click();
+  await visitor.see("Pause this queue?");
+  await checkPage("pause", visitor);
+  await visitor.answer("Pause");
+  await visitor.see("Paused by a user of the dashboard");
+  expect(await pause()).toContain("pausedBy");
+  await visitor.see("Resume", "Queue");
+  await checkPage("paused", visitor);
+  await visitor.press("Resume");
+  await visitor.answer("Resume");
+  await visitor.card("Queue").getByRole("button", { name: "Pause" }).waitFor();
+  expect(await pause()).toBe("");
 });
 
 test("dead letters come newest first, and discarding all spares a later one", async () => {

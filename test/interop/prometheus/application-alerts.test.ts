@@ -94,6 +94,16 @@ test("promtool accepts the command's gauges, and each rule fires for its own fau
   );
 });
 
+test("a paused queue is not stalled", () => {
+  const text = ["/paused", "/stalled"].map((path) => {
+    const labels = `{root="/",kind="queue",path="${path}"}`;
+    return `menagerie_app_queue_oldest_waiting_age_seconds${labels} 1000\nmenagerie_app_queue_paused${labels} ${+(path === "/paused")}\n`;
+  });
+  const search =
+    'menagerie_apps_search_timestamp_seconds{root="/"} 900\nmenagerie_apps_search_complete{root="/"} 1\n';
+  expectAlerts(search + text.join(""), ["QueueStalled /stalled"], (_, value) => `${value}+0x15`);
+});
+
 const searchOf = (ensemble: string, values: string): string =>
   `menagerie_apps_search_complete{root="/",ensemble="${ensemble}"} ${values}\n`;
 const serviceOf = (ensemble: string, values: string): string =>

@@ -197,7 +197,10 @@ async function workerQueue(context: RecipeContext): Promise<void> {
     done.push(round);
   };
   await using _ = from.work(handler, { concurrency: 4, backoff: { initialMs: 1 } });
-  for (let round = 0; round < rounds; round++) await to.put(round);
+  // kazoo takes jobs with keys like the others, and ignores a pause.
+  await to.pause();
+  for (let round = 0; round < rounds; round++)
+    await to.put(round, round % 2 === 0 ? { key: `${round}` } : {});
   await context.peer;
   await from.drained();
   expect(done.sort((a, b) => a - b)).toEqual(Array.from({ length: rounds }, (_, round) => round));

@@ -210,6 +210,14 @@ describe("a tree of 300 children", () => {
       expect(readFileSync(`${dir}/指标.prom`, "utf8")).toContain(QUEUE);
     },
     "apps dead": () => has(ok(`apps dead ${QUEUE}`), VALUE_START),
+    "apps pause": withQueue(async (path) => {
+      await ok(`apps pause ${path}`);
+      await has(ok(`apps pause ${path}`), "already paused");
+    }),
+    "apps resume": withQueue(async (path) => {
+      await ok(`apps pause ${path}`);
+      await has(ok(`apps resume ${path}`), "Resumed");
+    }),
     "apps retry": withQueue(async (path) => {
       await ok(`apps retry ${path} --all`);
       await has(ok(`apps ${path}`), "2 waiting");
@@ -314,6 +322,10 @@ describe("a tree of 300 children", () => {
     repair: withQueue(async (path) => {
       await call("repair", { path, action: "retry", ids: await page.call("deadLetterIds", { path }) });
       await has(ok(`apps ${path}`), "2 waiting");
+    }),
+    pause: withQueue(async (path) => {
+      await call("pause", { path, action: "pause" });
+      await has(ok(`apps ${path}`, {}, 1), "Paused by");
     }),
     create: "changes",
     changes: withPath(async (path) => {

@@ -187,6 +187,11 @@ export const MOVES: Table<[path: string, destination: string, isDryRun?: boolean
   },
 };
 
+export const PAUSES: Table<[queue: string, action: "pause" | "resume"]> = {
+  menagerie: (at, queue, action) => printed(at.menagerie("apps", action, queue)),
+  dashboard: ({ dashboard }, path, action) => thrown(dashboard.call("pause", { path, action })),
+};
+
 export const IMPORTS: Table<[exported: SubtreeExport, isDryRun?: boolean]> = {
   menagerie: (at, exported, isDryRun) =>
     printed(at.menagerie("import", fileOf(at, exported), ...(isDryRun ? ["--dry-run"] : []))),

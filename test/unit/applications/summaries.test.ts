@@ -9,6 +9,8 @@ const COMPLETE = { isComplete: true, denied: NONE, cutShort: NONE, cost: 0 };
 
 function queue(fields: Partial<QueueApplication>): QueueApplication {
   const counts = {
+    isPausable: true,
+    paused: null,
     taken: 0,
     waiting: 0,
     retrying: 0,

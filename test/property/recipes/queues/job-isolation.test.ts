@@ -2,7 +2,8 @@ import { describe, expect } from "vitest";
 import type { Job } from "../../../../src/recipes/index.ts";
 import { offline, type Process, scenario } from "../../../support/recipes/scenario.ts";
 
-const OPTIONS = { concurrency: 2, backoff: { initialMs: 1, maxMs: 1 } };
+/** With "grace", a worker that holds a lock would send requests to confirm its session. */
+const OPTIONS = { concurrency: 2, backoff: { initialMs: 1, maxMs: 1 }, onSuspended: "stop" } as const;
 const LONG_MS = 60_000;
 
 const queueOf = ({ recipes, zk, onError }: Process) => new recipes.WorkerQueue<string>(zk, "/q", { onError });

@@ -61,6 +61,8 @@ export default {
     "--page-size": async (t) =>
       expect(await t.ok(`apps dead ${await queueOf(t)} --page-size 1`)).toContain("1 of 3"),
   },
+  "apps pause": { line: async (t) => `apps pause ${await queueOf(t)}` },
+  "apps resume": { line: async (t) => `apps resume ${await queueOf(t)}` },
   "apps retry": {
     line: async (t) => `apps retry ${await queueOf(t)} --all`,
     "--all": emptiesQueue("apps retry QUEUE --all"),

@@ -81,7 +81,8 @@ test("a stopped worker leaves no watch", async () => {
   const worker = await work();
   const unwatch = vi.spyOn(zk, "unwatch");
   await worker.stop();
-  expect(unwatch.mock.calls.map(([path]) => path).sort()).toEqual(["/q/delayed", "/q/entries", "/q/taken"]);
+  const paths = ["/q/delayed", "/q/entries", "/q/keys", "/q/taken"];
+  expect(new Set(unwatch.mock.calls.map(([path]) => path))).toEqual(new Set(paths));
 });
 
 test("drained follows a chain of delayed and immediate jobs", async () => {
@@ -149,7 +150,7 @@ test.each([
 ])("a last attempt that %s ends as %s", async (fault, event) => {
   const { other, link, queue, work, handlers, events } = await start();
   await queue.put("a");
-  await work({ attemptsMax: 1, timeoutMs: 100 });
+  await work({ attemptsMax: 1, timeoutMs: 100, onSuspended: "stop" });
   if (fault === "is cut off") link.cut();
   if (fault === "loses its job") await other.deleteAll("/q/entries");
   await advance(fault === "times out" ? 100 : 0);
@@ -174,7 +175,7 @@ describe("an UnrecoverableError", () => {
   test("does not count after the signal has aborted, which may have caused it", async () => {
     const { queue, work, handlers, link, events } = await start();
     await queue.put("a");
-    await work();
+    await work({ onSuspended: "stop" });
     link.cut();
     await advance();
     await handlers.reject(0, new UnrecoverableError("cancelled"));

@@ -34,7 +34,8 @@ test("a take outlasts its session", async () => {
 });
 
 test.each([
-  [undefined, true],
+  ["stop", true],
+  [undefined, false],
   ["keep", false],
 ])("with onSuspended: %s, an outage aborts the signal: %s", async (onSuspended, isAborted) => {
   const { queue, link } = await start({ onSuspended });

@@ -46,12 +46,31 @@ async function addDeadLetter(observer: Actor): Promise<void> {
   await worker.stop();
 }
 const removingDeadLetter = (method: "retry" | "discard"): CallCase => ({
-  ...calling(jobs, (items, wait) => items[method]("entry-100-0000000000", wait)),
+  ...calling(jobs, (items, wait) => items[method](FIRST_ID, wait)),
   setUp: addDeadLetter,
   effects: async (observer) =>
     method === "retry" ? jobs(observer).size() : 1 - (await jobs(observer).deadLetters()).length,
   sharesEffect: true,
 });
+
+const FIRST_ID = "entry-100-0000000000";
+const KEY = { key: "a key" };
+
+const puttingOnce = (delayMs: number): CallCase => ({
+  // It reserves an id in whichever `entries` it finds.
+  writesToAnyZnode: true,
+  prepare: (actor) =>
+    prepared({
+      call: (wait) => jobs(actor).put(1, { ...wait, ...KEY, delayMs }),
+      verify: async (id, observer) =>
+        expect([await jobs(observer).put(2, KEY), await jobs(observer).size()]).toEqual([id, 1]),
+    }),
+  effects: (observer) => jobs(observer).size(),
+  sharesEffect: true,
+});
+async function isPaused({ zk }: Actor): Promise<boolean> {
+  return ((await zk.exists(`${PATH}/taken`))?.dataLength ?? 0) > 0;
+}
 
 export const CASES: CallCases = {
   "Queue.put": putting(queue, (items, wait) => items.put("x", wait)),
@@ -120,6 +139,36 @@ export const CASES: CallCases = {
   },
   "WorkerQueue.put": putting(jobs, (items, wait) => items.put(1, wait)),
   "WorkerQueue.put: delayed": putting(jobs, (items, wait) => items.put(1, { ...wait, delayMs: 100 })),
+  "WorkerQueue.put: with a key": puttingOnce(0),
+  "WorkerQueue.put: delayed, with a key": puttingOnce(100),
+  "WorkerQueue.put: with a sweep": {
+    ...calling(jobs, (items, wait) => items.put(1, { ...wait, ...KEY })),
+    async setUp(observer) {
+      await jobs(observer).cancel(await jobs(observer).put(1, { key: "an old key" }));
+      await observer.sleep(120_000);
+    },
+    effects: (observer) => jobs(observer).size(),
+    sharesEffect: true,
+  },
+  "WorkerQueue.cancel": {
+    ...calling(jobs, async (items, wait) => (await items.cancel(FIRST_ID, wait)).isCancelled),
+    async setUp(observer) {
+      await jobs(observer).put(1);
+      await observer.zk.create(`${PATH}/taken`);
+    },
+    effects: async (observer) => 1 - (await jobs(observer).size()),
+  },
+  "WorkerQueue.pause": {
+    ...calling(jobs, (items, wait) => items.pause(wait)),
+    effects: async (observer) => Number(await isPaused(observer)),
+    sharesEffect: true,
+  },
+  "WorkerQueue.resume": {
+    ...calling(jobs, (items, wait) => items.resume(wait)),
+    setUp: (observer) => jobs(observer).pause(),
+    effects: async (observer) => Number(!(await isPaused(observer))),
+    sharesEffect: true,
+  },
   "WorkerQueue.size": calling(jobs, (items, wait) => items.size(wait)),
   "WorkerQueue.drained": calling(jobs, (items, wait) => items.drained(wait)),
   "WorkerQueue.work": {
@@ -145,5 +194,12 @@ export const CASES: CallCases = {
     setUp: addDeadLetter,
   },
   "WorkerQueue.retry": removingDeadLetter("retry"),
+  "WorkerQueue.retry: in a queue with keys": {
+    ...removingDeadLetter("retry"),
+    async setUp(observer) {
+      await addDeadLetter(observer);
+      await observer.zk.create(`${PATH}/keys`);
+    },
+  },
   "WorkerQueue.discard": removingDeadLetter("discard"),
 };

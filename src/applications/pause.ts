@@ -1,0 +1,48 @@
+import { ActionError } from "../actions/action-error.ts";
+import { wallMs } from "../base/real-time.ts";
+import type { Client } from "../client/index.ts";
+import { ignoreCode } from "../protocol/is-code.ts";
+import { type StoredPause, storePause } from "../recipes/queues/queue-pause.ts";
+import { Deadline } from "../recipes/shared/deadline.ts";
+import { lockingQueue } from "./queues.ts";
+import { Source } from "./source.ts";
+import type { PauseChange, QueuePause } from "./types.ts";
+
+const DEADLINE_MS = 20_000;
+
+/**
+ * Pauses or resumes a worker queue with the queue's own operation.
+ * @param unnamed stands for a client that has not logged in
+ * @throws ActionError if there is no such queue
+ */
+export async function changePause(
+  client: Client,
+  { queue, action, unnamed }: { queue: string; action: "pause" | "resume"; unnamed: string },
+): Promise<PauseChange> {
+  await checkQueue(client, queue);
+  const pause: StoredPause | undefined =
+    action === "pause"
+      ? { pausedBy: (await loginOf(client)) ?? unnamed, pausedAtMs: Math.floor(wallMs()) }
+      : undefined;
+  const deadline = new Deadline(`the ${action} of ${queue}`, { deadlineMs: DEADLINE_MS });
+  const before = await storePause(client, queue, pause, deadline);
+  const paused: QueuePause | null = pause === undefined ? null : (before ?? pause);
+  return { hasChanged: (before === undefined) !== (pause === undefined), paused };
+}
+
+/** A misspelt path must not be reported as paused while the real queue goes on. */
+async function checkQueue(client: Client, queue: string): Promise<void> {
+  const source = Source.of(client);
+  const root = await source.znode(queue);
+  if (root !== undefined && (await lockingQueue(source, await source.firstPlace(root), {}))) return;
+  if (source.hasGaps) throw new ActionError(`The ACLs or rules do not allow reading ${queue}.`, "NOAUTH");
+  if (root === undefined) throw new ActionError(`${queue} does not exist.`, "NONODE");
+  throw new ActionError(`${queue} is not a worker queue.`);
+}
+
+/** Servers before ZooKeeper 3.7 do not tell. */
+async function loginOf(client: Client): Promise<string | undefined> {
+  const identities = await client.whoAmI().catch(ignoreCode("UNIMPLEMENTED"));
+  const login = identities?.find(({ scheme }) => scheme !== "ip" && scheme !== "super");
+  return login && `${login.scheme}:${login.user}`;
+}

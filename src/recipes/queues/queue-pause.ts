@@ -1,0 +1,96 @@
+// A worker queue's pause is the data of its `taken` znode. A worker checks that znode's version in the txn that starts
+// an attempt, so the servers decide whether the attempt or the pause comes first.
+import { integer, nonEmptyString, options } from "../../base/arguments/index.ts";
+import { type Client, op, type WriteOp } from "../../client/index.ts";
+import { isCode } from "../../protocol/is-code.ts";
+import type { Deadline } from "../shared/deadline.ts";
+import { parseStored } from "../shared/stored-json.ts";
+import { Wakeup } from "../shared/wakeup.ts";
+import { retryWrite, sendWrite } from "../shared/writes.ts";
+import { ensurePersistent, readIfExists, readLatest } from "../shared/znode-calls.ts";
+import { lockingPaths } from "./lock-item.ts";
+
+/** Who has paused a queue, and when by that client's clock. The znode's mtime would not survive an import. */
+export interface StoredPause {
+  readonly pausedBy: string;
+  readonly pausedAtMs: number;
+}
+
+const PAUSE = options({ pausedBy: nonEmptyString.required(), pausedAtMs: integer({ from: 0 }).required() });
+
+/** Returns undefined if this data of a `taken` znode is no pause. */
+export function parsePause(data: Uint8Array | null | undefined): StoredPause | undefined {
+  return parseStored(PAUSE, data);
+}
+
+/**
+ * Stores a pause, or with undefined ends it. An existing pause is kept.
+ * @returns the pause that the queue had before, which after a lost reply may be this call's own
+ */
+export function storePause(
+  client: Client,
+  queue: string,
+  pause: StoredPause | undefined,
+  deadline: Deadline,
+): Promise<StoredPause | undefined> {
+  const { items, locks } = lockingPaths(queue);
+  const data = pause === undefined ? "" : JSON.stringify(pause);
+  return retryWrite(client, deadline, async () => {
+    for (;;) {
+      // A server that is behind could show the wanted state after another client has ended it.
+      const stored = await readLatest(client, locks, deadline);
+      const before = parsePause(stored?.data);
+      if ((before === undefined) === (pause === undefined)) return before;
+      if (stored === undefined) {
+        for (const path of [items, locks]) await ensurePersistent(client, path, deadline);
+        continue;
+      }
+      try {
+        const { version } = stored.stat;
+        await sendWrite(client, deadline, (call) => client.set(locks, data, { version, ...call }));
+        return before;
+      } catch (error) {
+        if (!isCode(error, "BADVERSION", "NONODE")) throw error;
+      }
+    }
+  });
+}
+
+/** One worker's knowledge of its queue's pause. */
+export class PauseWatch {
+  readonly #client: Client;
+  readonly #path: string;
+  readonly #wakeup: Wakeup;
+  readonly close: () => void;
+  #read: { readonly version: number; readonly isPaused: boolean } | undefined;
+
+  /** @param notify called when the queue may have been paused or resumed */
+  constructor(client: Client, queue: string, notify: () => void) {
+    this.#client = client;
+    this.#path = lockingPaths(queue).locks;
+    this.#wakeup = new Wakeup(notify);
+    this.close = this.#wakeup.notifyOnEnd(client);
+  }
+
+  /** Resolves once the queue is not paused. It sends a request only after a change. */
+  async resumed(deadline: Deadline): Promise<void> {
+    while (await this.#isPaused(deadline)) await this.#wakeup.wait(deadline);
+  }
+
+  async #isPaused(deadline: Deadline): Promise<boolean> {
+    while (this.#read === undefined || !this.#wakeup.isUnchanged(this.#path)) {
+      this.#read = undefined;
+      const stored = await readIfExists(this.#client, this.#path, deadline, this.#wakeup);
+      if (stored === undefined) await ensurePersistent(this.#client, this.#path, deadline);
+      else this.#read = { version: stored.stat.version, isPaused: parsePause(stored.data) !== undefined };
+    }
+    return this.#read.isPaused;
+  }
+
+  /** The operation that fails if the queue is paused after the last read, or undefined if it may be paused already. */
+  get check(): WriteOp | undefined {
+    // A znode that has been deleted and restored can have the same version with other data.
+    if (this.#read?.isPaused !== false || !this.#wakeup.isUnchanged(this.#path)) return undefined;
+    return op.check(this.#path, { version: this.#read.version });
+  }
+}

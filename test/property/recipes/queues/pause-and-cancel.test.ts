@@ -1,0 +1,172 @@
+import { expect } from "vitest";
+import { z } from "zod";
+import { parseAcl } from "../../../../src/client/index.ts";
+import { OpCode } from "../../../../src/protocol/opcode.ts";
+import {
+  faultAt,
+  offline,
+  type Process,
+  resultOf,
+  scenario,
+  within,
+} from "../../../support/recipes/scenario.ts";
+
+const P = "/jobs";
+const open = ({ recipes, zk }: Process) => new recipes.WorkerQueue<unknown>(zk, P);
+
+scenario(
+  "a pause lets running jobs finish, and holds back waiting, delayed and retried ones",
+  async (a, b) => {
+    const queue = open(b);
+    for (const job of ["slow", "failing"]) await queue.put(job);
+    await queue.put("delayed", { delayMs: 2000 });
+    const events: string[] = [];
+    const handler = async (job: unknown, { attempt }: { attempt: number }): Promise<void> => {
+      events.push(`${job} ${attempt}`);
+      if (job === "failing" && attempt === 1) throw new Error("failed");
+      await a.sleep(3000);
+    };
+    open(a)
+      .work(handler, { concurrency: 4 })
+      .on(({ type }) => events.push(type));
+    await a.sleep(500);
+    await queue.pause();
+    await queue.put("new");
+    await a.sleep(10_000);
+    await offline(a, 40_000);
+    await a.sleep(50_000);
+    const requests = a.route.requests;
+    await a.sleep(60_000);
+    expect([events.splice(0), a.route.requests]).toEqual([
+      ["slow 1", "failing 1", "failed", "completed"],
+      requests,
+    ]);
+    await queue.resume();
+    await queue.drained();
+    expect(events.slice(0, 3).toSorted()).toEqual(["delayed 1", "failing 2", "new 1"]);
+  },
+);
+
+for (const delayMs of [0, 1])
+  scenario(
+    `a worker that has not heard of a pause cannot start a locked job (delay ${delayMs})`,
+    async (a, b) => {
+      await open(b).put(1, { delayMs });
+      const attempts: number[] = [];
+      faultAt(a, [OpCode.multi], "stall", 1000);
+      open(a).work((_, { attempt }) => attempts.push(attempt));
+      await b.sleep(500);
+      await open(b).pause();
+      await b.sleep(5000);
+      expect([attempts, await a.zk.ephemerals()]).toEqual([[], []]);
+      await open(b).resume();
+      await open(b).drained();
+      expect(attempts).toEqual([1]);
+    },
+  );
+
+scenario("a queue can be paused before it exists, and keeps its first pause", async (a, b) => {
+  await open(b).resume();
+  expect(await b.zk.exists(P)).toBeNull();
+  await open(b).pause({ identifier: "Ann" });
+  await open(a).pause({ identifier: "Bob" });
+  expect((await b.zk.getText(`${P}/taken`)).value).toContain('"pausedBy":"Ann"');
+  await open(b).put(1);
+  const worker = open(a).work(() => {});
+  expect(await within(a, 5000, open(b).drained())).toBe("pending");
+  await worker.stop();
+  expect(a.timers.size).toBe(0);
+});
+
+scenario("a pause does not count as the idle time after which a rejected job is given up", async (a, b) => {
+  await open(b).put("text");
+  new a.recipes.WorkerQueue(a.zk, P, { schema: z.number(), onError() {} }).work(() => {});
+  await b.sleep(1000);
+  await open(b).pause();
+  await b.sleep(350_000);
+  await open(b).resume();
+  await b.sleep(10_000);
+  expect(await open(b).deadLetters()).toEqual([]);
+});
+
+scenario("cancel tells in which state it has found a job", async (a, b) => {
+  const queue = open(b);
+  const ids = new Map<string, string>();
+  for (const job of ["finished", "dead", "retrying", "running", "waiting"])
+    ids.set(job, await queue.put(job));
+  ids.set("delayed", await queue.put("delayed", { delayMs: 2000 }));
+  const started: unknown[] = [];
+  const handler = async (job: unknown): Promise<void> => {
+    started.push(job);
+    if (job === "dead") throw new a.recipes.UnrecoverableError("failed");
+    if (job === "retrying") throw new Error("failed");
+    if (job === "running") await a.sleep(5000);
+  };
+  open(a)
+    .work(handler, { backoff: { initialMs: 50_000 } })
+    .on(() => {});
+  await b.sleep(1000);
+  expect(await Promise.all([...ids.values()].map((id) => queue.cancel(id)))).toEqual([
+    { isCancelled: false, state: "finished" },
+    { isCancelled: false, state: "dead" },
+    { isCancelled: true, state: "retrying" },
+    { isCancelled: false, state: "running" },
+    { isCancelled: true, state: "waiting" },
+    { isCancelled: true, state: "waiting" },
+  ]);
+  await queue.drained();
+  expect([started, await a.zk.ephemerals(), a.reports]).toEqual([[...ids.keys()].slice(0, 4), [], []]);
+  await expect(queue.cancel("../entries")).rejects.toThrow("the id of a job");
+});
+
+for (const consumer of ["worker", "consumer without attempts"])
+  scenario(`a job is either cancelled or started by a ${consumer}`, async (a, b) => {
+    const started = new Set<string>();
+    const items = new a.recipes.LockingQueue(a.zk, P);
+    const consume = async (): Promise<void> => {
+      for (;;) {
+        const item = await items.take();
+        started.add(item.path.slice(`${P}/entries/`.length));
+        await a.sleep(50);
+        await item.consume();
+      }
+    };
+    if (consumer === "worker") open(a).work((_, { id }) => started.add(id) && a.sleep(50));
+    else consume().catch(() => {});
+    const outcomes = new Set<boolean>();
+    for (let ms = 0; ms < 20; ms++) {
+      await b.sleep(2000);
+      a.route.stalledUntilMs = a.nowMs + ms;
+      const id = await open(b).put(ms);
+      await b.sleep(4);
+      const { isCancelled } = await open(b).cancel(id);
+      await b.sleep(1000);
+      expect(started.has(id)).toBe(!isCancelled);
+      outcomes.add(isCancelled);
+    }
+    expect(outcomes.size).toBe(2);
+  });
+
+scenario("a cancel whose reply is lost does not claim that the job has run", async (a) => {
+  const id = await open(a).put(1);
+  await a.zk.create(`${P}/taken`);
+  faultAt(a, [OpCode.multi], "loseReply", 100);
+  expect(await resultOf(open(a).cancel(id))).toBe("ConnectionError unknown");
+});
+
+scenario(
+  "a worker that may not remove its jobs keeps them, takes few more, and can be stopped",
+  async (a, b) => {
+    for (let job = 0; job < 20; job++) await open(b).put(job);
+    await b.zk.setAcl(`${P}/entries`, parseAcl("world:anyone:crwa"));
+    const started: unknown[] = [];
+    const worker = open(a).work((job) => started.push(job), { concurrency: 2 });
+    await b.sleep(60_000);
+    expect([started.length <= 4, a.reports.length]).toEqual([true, started.length]);
+    expect(await within(a, 3000, worker.stop())).toBe("ok");
+    open(b).work((job) => started.push(job));
+    await b.zk.setAcl(`${P}/entries`, parseAcl("world:anyone:cdrwa"));
+    await open(b).drained();
+    expect([started.length, new Set(started).size]).toEqual([20, 20]);
+  },
+);

@@ -1,0 +1,76 @@
+import { describe, expect, test } from "vitest";
+import { parseAcl } from "../../../src/client/index.ts";
+import { WorkerQueue } from "../../../src/recipes/index.ts";
+import { PAUSES } from "../../support/cli/front-ends.ts";
+import {
+  at,
+  menagerie,
+  newRoot,
+  newTree,
+  size,
+  useFrontEnds,
+  zk,
+} from "../../support/cli/shared-front-ends.ts";
+
+useFrontEnds();
+
+const stateOf = async (path: string) =>
+  JSON.parse((await menagerie("apps", path, "--json")).out).applications[0];
+
+/** A queue whose job has been due since 1970. */
+async function stalledQueue(path = newRoot()): Promise<string> {
+  await zk.createAll(`${path}/delayed/entries/entry-100-0000000001000-0000000000`, { data: "1" });
+  return path;
+}
+
+describe.each(Object.keys(PAUSES))("a pause through the %s", (name) => {
+  const change = (path: string, action: "pause" | "resume") => PAUSES[name]!(at, path, action);
+
+  test("needs only the rights to the queue, can be repeated, and is no stall", async () => {
+    const root = newRoot();
+    const path = await stalledQueue(`${root}/mails`);
+    await zk.setAcl(root, parseAcl("auth::cdrwa"));
+    const beforeMs = Date.now();
+    expect(await change(path, "pause")).toBeUndefined();
+    const { paused, warnings } = await stateOf(path);
+    expect(warnings).toEqual([expect.stringContaining(`Paused by ${paused.pausedBy} `)]);
+    expect(paused.pausedAtMs).toBeGreaterThanOrEqual(beforeMs);
+    expect([await change(path, "pause"), (await stateOf(path)).paused]).toEqual([undefined, paused]);
+    const queue = new WorkerQueue(zk, path);
+    await using _ = queue.work(() => {});
+    for (const _ of [1, 2]) expect(await change(path, "resume")).toBeUndefined();
+    await queue.drained();
+    expect(await stateOf(path)).toMatchObject({ state: "ok", paused: null });
+  });
+
+  test("refuses a path that is no queue, and a queue that the user may not write", async () => {
+    const [tree, missing, path] = [await newTree(0), newRoot(), await stalledQueue()];
+    await zk.create(`${tree}/keys`);
+    expect(await change(tree, "pause")).toContain("is not a worker queue");
+    expect(await change(missing, "pause")).toContain("does not exist");
+    await zk.create(`${path}/taken`, { acl: parseAcl("world:anyone:r") });
+    expect(await change(path, "pause")).toBeDefined();
+    expect([await size(tree), await size(missing), (await zk.exists(`${path}/taken`))!.version]).toEqual([
+      2, 0, 0,
+    ]);
+  });
+});
+
+test("apps shows the login that has paused a queue, and the time, in its text and its gauges", async () => {
+  const path = await stalledQueue();
+  expect((await menagerie("apps", "pause", path, "--auth", "bob:secret")).out).toContain(
+    `apps resume ${path}`,
+  );
+  expect((await menagerie("apps", "pause", path)).out).toContain("was already paused by digest:bob");
+  expect(await menagerie("apps", path)).toMatchObject({
+    code: 0,
+    out: expect.stringContaining("Paused by digest:bob"),
+  });
+  const { out } = await menagerie("apps", path, "--prometheus");
+  const labels = `root="${path}",kind="queue",path="${path}"`;
+  const seconds = (await stateOf(path)).paused.pausedAtMs / 1000;
+  expect(out).toContain(`\nmenagerie_app_queue_paused{${labels}} 1\n`);
+  expect(out).toContain(
+    `\nmenagerie_app_queue_pause_timestamp_seconds{${labels},by="digest:bob"} ${seconds}\n`,
+  );
+});
