@@ -1,6 +1,6 @@
 import { batches } from "../../base/batches.ts";
 import { inParallel, readAhead } from "../../base/concurrency.ts";
-import type { Client } from "../../client/index.ts";
+import type { Client, GetResult } from "../../client/index.ts";
 import { ignoreCode, isCode } from "../../protocol/is-code.ts";
 import { childOf } from "../../protocol/path.ts";
 import type { Deadline } from "../shared/deadline.ts";
@@ -67,13 +67,21 @@ export async function loadChildren(
   }
 }
 
-/** Lists any number of children, or none if the znode is missing. */
-export async function listChildren(client: Client, path: string, deadline: Deadline): Promise<string[]> {
-  const list = async (): Promise<string[]> => {
-    const pages: string[][] = [];
-    for await (const { children } of client.childrenPages(path, { ...deadline.options, pageSize: PAGE_SIZE }))
-      pages.push(children);
-    return pages.flat();
-  };
-  return (await retryAcrossSessions(client, list, deadline).catch(ignoreCode("NONODE"))) ?? [];
+/**
+ * Reads znodes together, with undefined for a missing one. It leaves out those that it cannot read, or all if the
+ * request fails, so that the caller meets the error in a read of the one znode that has caused it.
+ */
+export async function readTogether(
+  client: Client,
+  paths: readonly string[],
+  deadline: Deadline,
+): Promise<Map<string, GetResult | undefined>> {
+  const read = () => client.getMany(paths, deadline.options);
+  const results = await retryAcrossSessions(client, read, deadline).catch(() => []);
+  deadline.check();
+  const found = new Map<string, GetResult | undefined>();
+  for (const [at, result] of results.entries())
+    if (result.isOk || result.error.code === "NONODE")
+      found.set(paths[at]!, result.isOk ? result : undefined);
+  return found;
 }

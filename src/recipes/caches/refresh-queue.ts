@@ -1,27 +1,36 @@
 import type { Deadline } from "../shared/deadline.ts";
 import { retryPauseMs } from "../shared/denials.ts";
 import { Wakeup } from "../shared/wakeup.ts";
+import { STEP_ZNODES } from "./cache-reads.ts";
 
 type Key = string | symbol;
-type Refresh = (deadline: Deadline) => Promise<unknown>;
+export type Refresh = (deadline: Deadline) => Promise<unknown>;
+/** Reads several znodes together. For each that it could read, it returns a refresh that only applies the result. */
+export type BulkRead = (paths: string[], deadline: Deadline) => Promise<ReadonlyMap<string, Refresh>>;
 
 /** The key of the refresh that follows a reconnect. */
 export const REPAIR = "repair";
 
-/** Runs the refreshes of a cache one after the other, in the order of their events, and retries those that fail. */
+/**
+ * Runs the refreshes of a cache one after the other, in the order of their events, and retries those that fail. A key
+ * that is a path stands for a read of that znode. Consecutive reads share a request, so that a burst costs few round
+ * trips.
+ */
 export class RefreshQueue {
   /** One refresh for each key is enough, because it reads the latest state. */
   readonly #pending = new Map<Key, Refresh>();
   readonly #failed = new Map<Key, Refresh>();
   readonly #wakeup = new Wakeup();
   readonly #onFailed: (error: unknown) => void;
+  readonly #bulkRead: BulkRead | undefined;
   readonly #waiters = new Set<() => void>();
   #isBusy = false;
   #retries = 0;
   #retryAtMs = 0;
 
   /** @param onFailed called once for each series of failures of a refresh */
-  constructor(onFailed: (error: unknown) => void) {
+  constructor(onFailed: (error: unknown) => void, bulkRead?: BulkRead) {
+    this.#bulkRead = bulkRead;
     this.#onFailed = onFailed;
   }
 
@@ -56,8 +65,8 @@ export class RefreshQueue {
       await load(deadline);
       for (;;) {
         // The pending refreshes of a busy tree never end, so the retries run between them.
-        for (const [key, refresh] of this.#pending) {
-          await this.#attempt(key, refresh, deadline);
+        while (this.#pending.size > 0) {
+          await this.#attemptNext(deadline);
           if (this.#isRetryDue && this.#pending.size > 0) await this.#retry(deadline);
         }
         this.#becomeIdle();
@@ -74,6 +83,23 @@ export class RefreshQueue {
     }
   }
 
+  /** Runs the first refresh, together with the reads that follow it if it is one. */
+  async #attemptNext(deadline: Deadline): Promise<void> {
+    const reads = new Map<string, Refresh>();
+    for (const [key, refresh] of this.#pending) {
+      if (typeof key !== "string" || !key.startsWith("/") || reads.size === STEP_ZNODES) break;
+      reads.set(key, refresh);
+    }
+    if (reads.size < 2 || this.#bulkRead === undefined) {
+      const [first] = this.#pending;
+      return void (await this.#attempt(...first!, deadline));
+    }
+    // An event that arrives from now on may be newer than the read, and needs another one.
+    for (const path of reads.keys()) this.#pending.delete(path);
+    const results = await this.#bulkRead([...reads.keys()], deadline);
+    for (const [path, refresh] of reads) await this.#run(path, refresh, deadline, results.get(path));
+  }
+
   get #isRetryDue(): boolean {
     return this.#failed.size > 0 && performance.now() >= this.#retryAtMs;
   }
@@ -86,11 +112,16 @@ export class RefreshQueue {
   }
 
   /** Resolves with whether the refresh succeeded. */
-  async #attempt(key: Key, refresh: Refresh, deadline: Deadline): Promise<boolean> {
+  #attempt(key: Key, refresh: Refresh, deadline: Deadline): Promise<boolean> {
     this.#pending.delete(key);
+    return this.#run(key, refresh, deadline);
+  }
+
+  /** @param prepared runs in place of `refresh`, which is kept for a retry */
+  async #run(key: Key, refresh: Refresh, deadline: Deadline, prepared = refresh): Promise<boolean> {
     const hadFailed = this.#failed.delete(key);
     try {
-      await refresh(deadline);
+      await prepared(deadline);
       return true;
     } catch (error) {
       deadline.check();

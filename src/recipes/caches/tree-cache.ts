@@ -1,8 +1,9 @@
 import { checkNoSurplus, type OptionsOf, options, string, typed } from "../../base/arguments/index.ts";
 import { batches } from "../../base/batches.ts";
 import { Emitter } from "../../base/emitter.ts";
-import type { Client, GapEvent, WatchEvent } from "../../client/index.ts";
-import { childOf, nameOf, parentOf } from "../../protocol/path.ts";
+import type { Client, GapEvent, GetResult, WatchEvent } from "../../client/index.ts";
+import { isCode } from "../../protocol/is-code.ts";
+import { nameOf, parentOf } from "../../protocol/path.ts";
 import { checkClientAndPath } from "../shared/argument-schemas.ts";
 import { type Deadline, startDeadline, type WaitOptions } from "../shared/deadline.ts";
 import { isDenied } from "../shared/denials.ts";
@@ -11,14 +12,16 @@ import { Lifecycle, type Work } from "../shared/lifecycle.ts";
 import type { ErrorSink } from "../shared/report.ts";
 import { isSameWrite } from "../shared/same-write.ts";
 import { OPTIONAL_VALUES, ValueFormat, type ValueOptions } from "../shared/value-format.ts";
-import { mapCalls, readIfExists, readStat } from "../shared/znode-calls.ts";
-import { listChildren, loadChildren, STEP_ZNODES } from "./cache-reads.ts";
+import { mapCalls, readIfExists } from "../shared/znode-calls.ts";
+import { loadChildren, readTogether, STEP_ZNODES } from "./cache-reads.ts";
 import type { CachedNode, CacheEvent, NodeOf, TypedNode } from "./cached-node.ts";
 import { DECODE_WITH, typedNode } from "./node-decoder.ts";
-import { REPAIR, RefreshQueue } from "./refresh-queue.ts";
+import { REPAIR, type Refresh, RefreshQueue } from "./refresh-queue.ts";
 
 /** Names the method with which recipes that are built on a cache let it start without its unreadable znodes. */
 export const SKIP_UNREADABLE: unique symbol = Symbol("skip unreadable");
+
+type OnUnreadable = (path: string, error: unknown) => void;
 
 const levels = typed<number>(
   "a number of levels from 0",
@@ -41,8 +44,8 @@ export interface TreeCacheOptions<T = never>
  * Keeps a copy of a subtree in memory, updated through one recursive watch. The cache may lag behind the server, but
  * each cached znode always shows a state that it really had.
  *
- * After a reconnect or a new session, the cache compares each znode's Stat instead of reloading everything. It reads
- * the data only if mzxid has changed, and lists each parent once.
+ * After a reconnect or a new session, the cache reads its subtree with the same bulk reads as at its start, and
+ * reports the differences.
  *
  * The cache creates no znodes. It requires ZooKeeper 3.6 or later.
  * @example
@@ -66,7 +69,12 @@ export class TreeCache<T = never> implements AsyncDisposable {
   #decoding: { readonly format: Pick<ValueFormat<T>, "decode">; readonly fromDepth: number } | undefined;
   #skipsUnreadable = false;
   readonly #lifecycle: Lifecycle;
-  readonly #refreshes = new RefreshQueue((error) => this.#events.emit({ type: "failed", error }));
+  readonly #refreshes = new RefreshQueue(
+    (error) => this.#events.emit({ type: "failed", error }),
+    (paths, deadline) => this.#readTogether(paths, deadline),
+  );
+  /** How many times a znode has been added or changed. */
+  #updates = 0;
 
   constructor(client: Client, path: string, options: TreeCacheOptions<T> = {}) {
     checkNoSurplus("TreeCache", arguments, 3);
@@ -104,7 +112,7 @@ export class TreeCache<T = never> implements AsyncDisposable {
     const load = async (limit: Deadline): Promise<void> => {
       // A start that rejected may have loaded znodes that have been deleted since.
       for (const path of this.#nodes.keys()) this.#forget(path);
-      await this.#walk(this.path, limit, !this.#skipsUnreadable);
+      await this.#walk(this.path, limit, (error) => this.#skipsUnreadable && isCode(error, "NOAUTH"));
       isLoaded = true;
       this.#lifecycle.notify();
     };
@@ -181,75 +189,115 @@ export class TreeCache<T = never> implements AsyncDisposable {
 
   /** Reloads one znode. Its descendants are refreshed by their own events. */
   async #refresh(path: string, deadline: Deadline): Promise<void> {
-    const found = await readIfExists(this.#client, path, deadline);
+    await this.#apply(path, await readIfExists(this.#client, path, deadline), deadline);
+  }
+
+  async #readTogether(paths: string[], deadline: Deadline): Promise<Map<string, Refresh>> {
+    const all = await readTogether(this.#client, paths, deadline);
+    return new Map(Array.from(all, ([path, found]) => [path, (limit) => this.#apply(path, found, limit)]));
+  }
+
+  async #apply(path: string, found: GetResult | undefined, deadline: Deadline): Promise<void> {
     if (found === undefined) this.#forget(path);
     else await this.#store([{ path, data: found.data, stat: found.stat }], deadline);
   }
 
   /**
-   * Reads a znode and everything below it, level by level. A znode whose Stat shows no children is not listed, because
-   * the watch reports any that it gets later. Unless `needsAll` is set, an unreadable descendant is left for later.
+   * Reads a znode and everything below it, level by level, and forgets what is no longer there. A znode whose Stat
+   * shows no children is not listed, because the watch reports any that it gets later. A descendant whose
+   * error passes `maySkip` is left for later.
    */
-  async #walk(path: string, deadline: Deadline, needsAll = false): Promise<void> {
-    await this.#refresh(path, deadline);
-    const top = this.#nodes.get(path);
-    let unreadable = 0;
+  async #walk(path: string, deadline: Deadline, maySkip = isDenied): Promise<void> {
+    const denied: string[] = [];
     const walkLater = (child: string, error: unknown): void => {
-      if (needsAll) throw error;
+      if (child === path || !maySkip(error)) throw error;
       // A program without a listener for `failed` would take the incomplete cache for the whole tree.
-      if (unreadable++ === 0) this.#lifecycle.report(error);
+      if (denied.push(child) === 1) this.#lifecycle.report(error);
       // No event marks the end of a denial, so the queue retries.
       this.#schedule(`walk ${child}`, (limit) => this.#walk(child, limit));
     };
-    let level = top === undefined || top.stat.numChildren === 0 ? [] : [top];
+    await this.#walkLevels(path, walkLater, deadline);
+    // The cached descendants of an unreadable znode may be readable themselves.
+    for (const parent of denied)
+      await mapCalls([...(this.#children.get(parent) ?? [])], (child) =>
+        this.#walkLevels(child, walkLater, deadline).catch((error) => walkLater(child, error)),
+      );
+  }
+
+  async #walkLevels(path: string, onUnreadable: OnUnreadable, deadline: Deadline): Promise<void> {
+    await this.#refresh(path, deadline);
+    const top = this.#nodes.get(path);
+    if (!top?.stat.numChildren) return this.#forgetBelow(path);
+    let level = [top];
     for (let at = this.#depthOf(path); at < this.#depth && level.length > 0; at++) {
       const parents: CachedNode[] = [];
-      const keep = (nodes: readonly CachedNode[]): Promise<void> => {
-        for (const node of nodes) if (node.stat.numChildren > 0) parents.push(node);
-        return this.#store(nodes, deadline);
+      const visit = (node: CachedNode): void => {
+        if (node.stat.numChildren > 0) parents.push(node);
+        else this.#forgetBelow(node.path);
       };
       for (const batch of batches(level, {
         count: STEP_ZNODES,
         bytes: STEP_ZNODES,
         bytesOf: ({ stat }) => stat.numChildren,
       }))
-        await mapCalls(batch, (parent) => loadChildren(this.#client, parent, keep, walkLater, deadline));
+        await mapCalls(batch, (parent) =>
+          this.#loadChildren(parent, visit, onUnreadable, deadline).catch((error) =>
+            onUnreadable(parent.path, error),
+          ),
+        );
       level = parents;
     }
   }
 
+  /** Removals come before additions, so that a listener sees a new instance as the successor of an old one. */
+  async #loadChildren(
+    parent: CachedNode,
+    visit: (node: CachedNode) => void,
+    onUnreadable: OnUnreadable,
+    deadline: Deadline,
+  ): Promise<void> {
+    const missing = new Set(this.#children.get(parent.path));
+    const added = new Map<string, CachedNode>();
+    const keep = (nodes: readonly CachedNode[]): Promise<void> => {
+      const now: CachedNode[] = [];
+      for (const node of nodes) {
+        visit(node);
+        const mayPrecedeRemoval = !missing.delete(node.path) && missing.size > 0;
+        // A page that is read again has its znodes twice.
+        if (added.has(node.path) || (mayPrecedeRemoval && !this.#nodes.has(node.path)))
+          added.set(node.path, node);
+        else now.push(node);
+      }
+      return this.#store(now, deadline);
+    };
+    const skip: OnUnreadable = (child, error) => {
+      missing.delete(child);
+      onUnreadable(child, error);
+    };
+    await loadChildren(this.#client, parent, keep, skip, deadline);
+    for (const child of missing) {
+      this.#forget(child);
+      this.#forgetBelow(child);
+    }
+    await this.#store([...added.values()], deadline);
+  }
+
   async #repair(deadline: Deadline): Promise<void> {
-    const before = [...this.#nodes.keys()];
-    let read = 0;
-    /** `isPartial` means that a cached child may lack its descendants, because a walk was denied midway. */
-    const repair = async (path: string, isPartial = false): Promise<void> => {
-      const cached = this.#nodes.get(path);
-      const stat = cached && (await readStat(this.#client, path, deadline));
-      if (stat === null) return this.#forget(path);
-      if (cached !== undefined && isSameWrite(cached.stat, stat)) this.#keep({ ...cached, stat: stat! });
-      else {
-        await this.#refresh(path, deadline);
-        if (this.#nodes.has(path)) read++;
-      }
-      // An unchanged pzxid proves nothing: a read that was repeated after the outage has stored the new one already.
-      if (!this.#nodes.get(path)?.stat.numChildren || this.#depthOf(path) >= this.#depth) return;
-      const children = (await listChildren(this.#client, path, deadline)).map((name) => childOf(path, name));
-      for (const child of children.filter((each) => isPartial || !this.#nodes.has(each))) {
-        read++;
-        await this.#walk(child, deadline).catch(retryAlone(child));
-      }
-    };
-    const retryAlone = (path: string) => (error: unknown) => {
-      if (!isDenied(error)) throw error;
-      this.#schedule(`repair ${path}`, () => repair(path, true));
-    };
+    const [size, updates] = [this.#nodes.size, this.#updates];
     // While the root is denied, the whole repair waits. Any other znode is retried alone.
-    await (before.length === 0 ? this.#walk(this.path, deadline) : repair(this.path));
-    await mapCalls(
-      before.filter((path) => path !== this.path),
-      (path) => repair(path).catch(retryAlone(path)),
+    await this.#walk(this.path, deadline);
+    // An event can add a znode whose parent has never been readable. No listing need lead to it.
+    const orphans = [...this.#children]
+      .filter(([parent]) => parent !== parentOf(this.path) && !this.#nodes.has(parent!))
+      .flatMap(([, paths]) => [...paths]);
+    await mapCalls(orphans, (path) =>
+      this.#walk(path, deadline).catch((error) => {
+        if (!isDenied(error)) throw error;
+        this.#schedule(`walk ${path}`, (limit) => this.#walk(path, limit));
+      }),
     );
-    this.#events.emit({ type: "repaired", read, kept: before.length - Math.min(read, before.length) });
+    const read = this.#updates - updates;
+    this.#events.emit({ type: "repaired", read, kept: size - Math.min(read, size) });
   }
 
   /** Decodes and keeps znodes that have just been read. */
@@ -281,9 +329,17 @@ export class TreeCache<T = never> implements AsyncDisposable {
       const parent = parentOf(node.path);
       this.#children.set(parent, (this.#children.get(parent) ?? new Set<string>()).add(node.path));
     }
-    if (!this.#events.hasListeners) return;
-    if (before === undefined) this.#events.emit({ type: "added", node });
-    else if (!isSameWrite(before.stat, node.stat)) this.#events.emit({ type: "changed", node, before });
+    if (before !== undefined && isSameWrite(before.stat, node.stat)) return;
+    this.#updates++;
+    if (this.#events.hasListeners)
+      this.#events.emit(before === undefined ? { type: "added", node } : { type: "changed", node, before });
+  }
+
+  #forgetBelow(path: string): void {
+    for (const child of this.#children.get(path) ?? []) {
+      this.#forget(child);
+      this.#forgetBelow(child);
+    }
   }
 
   #forget(path: string): void {

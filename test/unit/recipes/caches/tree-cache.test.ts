@@ -54,14 +54,18 @@ async function start(...paths: string[]) {
 }
 
 test("a repair completes without its denied znodes, and catches up on each later", async () => {
-  const { zk, other, link, cache, listener, cached } = await start("/c/a", "/c/b");
+  const { other, link, cache, listener, cached } = await start("/c/a", "/c/b");
   await cache.start();
   link.cut();
   for (const name of ["a/x", "b/x", ..."defg"]) await other.create(`/c/${name}`);
-  const permit = deny(zk, "exists", /^\/c\/[ab]$/);
+  const setPerms = (perms: number) =>
+    Promise.all(
+      [..."ab"].map((name) => other.setAcl(`/c/${name}`, [{ perms, id: { scheme: "world", id: "anyone" } }])),
+    );
+  await setPerms(30);
   await link.heal();
   expect(listener).toHaveBeenCalledWith({ type: "repaired", read: 4, kept: 0 });
-  permit();
+  await setPerms(31);
   await advance(5000);
   expect(cached()).toEqual(expect.arrayContaining(["/c/a/x", "/c/b/x"]));
 });

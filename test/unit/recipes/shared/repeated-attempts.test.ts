@@ -1,6 +1,6 @@
 import { expect, test, vi } from "vitest";
 import { ConnectionError, DeadlineError } from "../../../../src/client/errors.ts";
-import { listChildren, loadChildren } from "../../../../src/recipes/caches/cache-reads.ts";
+import { loadChildren } from "../../../../src/recipes/caches/cache-reads.ts";
 import { QueueReads } from "../../../../src/recipes/queues/queue-reads.ts";
 import { inTurn } from "../../../../src/recipes/shared/conflicts.ts";
 import { Deadline } from "../../../../src/recipes/shared/deadline.ts";
@@ -72,7 +72,6 @@ test.each(["a", "b", "c"])(
       UNLIMITED,
     );
     expect(loaded).toEqual(["/p/a", "/p/b", "/p/c"]);
-    expect(await listChildren(client, "/p", UNLIMITED)).toEqual([..."abc"]);
   },
 );
 
