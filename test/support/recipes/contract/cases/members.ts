@@ -50,7 +50,7 @@ const updating = <M extends Member>(
 });
 
 const node =
-  (options: { mode?: "persistent"; onForeign?: "replace" } = {}) =>
+  (options: { mode?: "persistent"; onClose?: "delete"; onForeign?: "replace" } = {}) =>
   ({ recipes, zk, id, onError }: Actor) =>
     new recipes.PersistentNode(zk, `${PATH}/${id}`, { data: "first", onError, ...options });
 /** Half of this TTL overflows a timer. */
@@ -65,7 +65,7 @@ const party: Create = ({ recipes, zk, id }) => {
 export const CASES: CallCases = {
   "PersistentNode.start": starting(node({ onForeign: "replace" }), { hasIdentity: true }),
   "PersistentNode.start: persistent": starting(node({ mode: "persistent" })),
-  "PersistentNode.start: over old data": starting(node({ mode: "persistent" }), {
+  "PersistentNode.start: over old data": starting(node({ mode: "persistent", onClose: "delete" }), {
     setUp: ({ zk }) => zk.put(OWN, "old"),
     effects: async ({ zk }) => Number((await zk.getText(OWN)).value === "first"),
     undoesEffect: false,
