@@ -1,6 +1,7 @@
 // What a burst of changes and a reconnect cost a cache, in round trips of virtual time and in requests.
 import { expect, it } from "vitest";
 import { op, parseAcl } from "../../../../src/client/index.ts";
+import type { CacheEvent } from "../../../../src/recipes/index.ts";
 import { contentsOf, runScript, treeOf } from "../../../support/recipes/actor.ts";
 import { TappedServer } from "../../../support/recipes/contract/tapped-server.ts";
 import { offline, type Process, scenario } from "../../../support/recipes/scenario.ts";
@@ -18,9 +19,13 @@ for (const recipe of ["TreeCache", "ServiceDiscovery"] as const)
       const paths = Array.from({ length: 500 }, (_, id) => `${P}/web/${id}`);
       await b.zk.ensurePath(`${P}/web`);
       await b.zk.multi(paths.slice(100).map((path, id) => op.create(path, { data: instance(id, 1) })));
-      const follower = await new a.recipes[recipe](a.zk, P).start();
+      const { TreeCache, ServiceDiscovery } = a.recipes;
+      const follower = recipe === "TreeCache" ? new TreeCache(a.zk, P) : new ServiceDiscovery(a.zk, P);
+      await follower.start();
       const events: string[] = [];
-      follower.on((event) => events.push(`${event.type} ${"node" in event ? event.node.path : ""}`));
+      follower.on((event: CacheEvent) =>
+        events.push(`${event.type} ${"node" in event ? event.node.path : ""}`),
+      );
       const changes = paths.map((path, id) => {
         if (id < 100) return { op: op.create(path, { data: instance(id, 2) }), event: `added ${path}` };
         if (id % 5 === 0) return { op: op.delete(path), event: "removed " };
