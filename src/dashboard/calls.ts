@@ -1,6 +1,6 @@
 import { clientTarget } from "../actions/import/client-target.ts";
 import { mark } from "../actions/operation.ts";
-import { enforceRule, removeRules } from "../actions/rules.ts";
+import { removeRules } from "../actions/rules.ts";
 import { measureUsage } from "../actions/usage.ts";
 import { wallMs } from "../base/real-time.ts";
 import { MENAGERIE_VERSION } from "../base/version.ts";
@@ -16,7 +16,7 @@ import {
 import { ARGUMENTS } from "./call-arguments.ts";
 import { CallRejectedError } from "./failure.ts";
 import { LIMITS } from "./limits.ts";
-import { addRuleOfPage, readRulesPage } from "./rule-calls.ts";
+import { addRuleOfPage, enforceRuleOfPage, readRulesPage } from "./rule-calls.ts";
 import type { PageCall } from "./services.ts";
 import { endSession, readableBy, readNamedTraffic, viewOf } from "./session-calls.ts";
 import type { Pieces, Responses } from "./shared/api.ts";
@@ -98,8 +98,8 @@ export const CALLS: { readonly [Name in keyof Responses]: (call: PageCall) => Pr
   },
   session: ({ sessions, site, validate, client }) =>
     sessions.detail(validate(ARGUMENTS.session).id, readableBy(client), () => viewOf(site, client)),
-  addresses: ({ sessions, validate, client }) =>
-    sessions.addresses(validate(ARGUMENTS.addresses).ids, readableBy(client)),
+  addresses: ({ sessions, site, validate, client }) =>
+    sessions.addresses(validate(ARGUMENTS.addresses).ids, readableBy(client), () => viewOf(site, client)),
   disconnected: ({ sessions, validate }) => sessions.disconnected(validate(ARGUMENTS.addresses).ids),
   watchers: ({ sessions, validate, client }) =>
     sessions.watchers(validate(ARGUMENTS.path).path, readableBy(client)),
@@ -108,7 +108,7 @@ export const CALLS: { readonly [Name in keyof Responses]: (call: PageCall) => Pr
     endSession(caller, await client(), validate(ARGUMENTS.session).id),
   rules: readRulesPage,
   addRule: addRuleOfPage,
-  enforceRule: async ({ client, validate }) => enforceRule(await client(), validate(ARGUMENTS.rule).id),
+  enforceRule: enforceRuleOfPage,
   async removeRule({ client, validate }) {
     await removeRules(await client(), [validate(ARGUMENTS.rule).id]);
     return null;
