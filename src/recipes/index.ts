@@ -60,6 +60,7 @@ export {
   SetPartitioner,
   type SetPartitionerOptions,
 } from "./partitions/set-partitioner.ts";
+export type { CancelResult } from "./queues/cancel-job.ts";
 export type { DeadLetter } from "./queues/dead-letters.ts";
 export type { PutOptions, TakeOptions } from "./queues/item-store.ts";
 export type { Item } from "./queues/item-values.ts";
@@ -79,7 +80,11 @@ export {
 } from "./queues/queue-worker.ts";
 export { TakenItem } from "./queues/taken-item.ts";
 export { UnrecoverableError } from "./queues/unrecoverable-error.ts";
-export { WorkerQueue, type WorkerQueuePutOptions } from "./queues/worker-queue.ts";
+export {
+  WorkerQueue,
+  type WorkerQueuePauseOptions,
+  type WorkerQueuePutOptions,
+} from "./queues/worker-queue.ts";
 export { type CronContext, CronCoordinator } from "./scheduling/cron-coordinator.ts";
 export type { JobRun, RunOutcome, SkipReason } from "./scheduling/job-store.ts";
 export { MissedRunError } from "./scheduling/missed-run-error.ts";

@@ -18,6 +18,7 @@ import { InvalidItems } from "./item-values.ts";
 import { JobIndex } from "./job-index.ts";
 import { lockItem, lockingPaths } from "./lock-item.ts";
 import type { Batch, Claimer } from "./queue-consumer.ts";
+import type { PauseWatch } from "./queue-pause.ts";
 import type { TakenItem } from "./taken-item.ts";
 import { QUEUE_ZNODES } from "./worker-layout.ts";
 
@@ -86,6 +87,10 @@ export class JobSource<T> {
         this.#index.invalidate();
       }
     }
+  }
+
+  get pause(): PauseWatch {
+    return this.#index.pause;
   }
 
   close(): void {

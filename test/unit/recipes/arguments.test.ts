@@ -295,7 +295,10 @@ const CLASSES: Readonly<Record<string, Subject>> = {
   WorkerQueue: {
     constructor: [PATH, provided({ schema: [], codec: [], ...ERRORS })],
     methods: {
-      put: [one("value", 1, ...ALL), provided({ ...PUT, priority: NUMBER })],
+      put: [one("value", 1, ...ALL), provided({ ...PUT, priority: NUMBER, key: ["text", "path"] })],
+      cancel: [one("id", "entry-100-0000000007"), ...WAITS],
+      pause: [provided({ ...WAIT, identifier: ["text", "path"] })],
+      resume: WAITS,
       work: [one("handler", () => {}, "function"), provided({ concurrency: ONE_ON })],
       size: WAITS,
       drained: WAITS,
