@@ -66,6 +66,7 @@ it("the value outlasts a server that is rebuilt empty, and follows the new serve
   await Promise.all(Array.from({ length: 200 }, () => zk.putJson("/c", "stored")));
   await using client = await connect(server.connectString, {
     sessionTimeoutMs: 1000,
+    afterRollback: "expire",
     backoff: { maxMs: 100 },
   });
   const config = await liveConfig(client, "/c", { default: "default", cacheFile, onError() {} });

@@ -177,7 +177,7 @@ describe("an UnrecoverableError", () => {
     await queue.put("a");
     await work({ onSuspended: "stop" });
     link.cut();
-    await advance();
+    await advance(8000);
     await handlers.reject(0, new UnrecoverableError("cancelled"));
     expect(events).toEqual(["failed 1"]);
   });
