@@ -44,7 +44,7 @@ afterAll(stopInProcessServers);
 
 function answer(query: HistoryQuery, options: Partial<QueryOptions> = {}) {
   return collect(
-    runQuery(query, { reader, findActor: async () => ({}), nowMs: Date.now(), nextTurn, ...options }),
+    runQuery(query, { reader, findActor: async () => undefined, nowMs: Date.now(), nextTurn, ...options }),
   );
 }
 
