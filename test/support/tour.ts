@@ -91,6 +91,8 @@ export async function takeTour(seat: Seat): Promise<string[]> {
   await callDashboard(seat, "set", edit, token);
   await expectValue("three");
 
+  await expectEnforcedQuota(seat);
+
   await succeeds(seat, next("backup"));
   await succeeds(seat, next("delete"));
   await succeeds(seat, next("undo"));
@@ -104,6 +106,14 @@ export async function takeTour(seat: Seat): Promise<string[]> {
   expect(transfer.output).toMatch(seat.isStandalone ? /standalone.*`menagerie ensemble 3`/ : /^Done/);
   expect(lines).toEqual([]);
   return advised;
+}
+
+/** This is no step of the tour, but it must hold after every way to start. */
+async function expectEnforcedQuota(seat: Seat): Promise<void> {
+  await succeeds(seat, "zkCli setquota -N 1 /tour");
+  const { code, output } = await typed(seat, "menagerie create /tour/more --json");
+  expect([code, output]).toEqual([1, expect.stringContaining("QUOTAEXCEEDED")]);
+  await succeeds(seat, "zkCli delquota /tour");
 }
 
 async function followingAdvice(seat: Seat, line: string): Promise<string[]> {
