@@ -51,6 +51,14 @@ test("an administrator blocks a client with one click, and tries and enforces a 
   await tab.see("Enforced", "In effect");
   expect(await outcome()).toBe("NOAUTH");
   expect(await tab.violations()).toEqual([]);
+  await tab.press("Add rule");
+  await tab.answer("Add rule", { Rule: "subtree /kafka read=sasl:misspelt" });
+  await tab.see("would lock out of /kafka");
+  await tab.page.getByLabel("Lock those clients out").check();
+  await tab.answer("Add rule");
+  await tab.see("admits sasl:misspelt, which no server knows");
+  await tab.press("Remove rule 3");
+  await tab.answer("Remove");
   await tab.press("Remove rule 2");
   await tab.answer("Remove");
   await tab.see("No rules");

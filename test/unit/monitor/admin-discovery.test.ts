@@ -73,11 +73,11 @@ test("the AdminServer is confirmed with the certificate that the client loads", 
   expect(await discoverAdmin(server, { tls: { load: async () => tls } })).toEqual({ url: server.adminUrl });
 });
 
-test("only commands that list paths get credentials, which are the last ones of the digest scheme", async () => {
+test("only listings get credentials, which are the last ones of the digest scheme", async () => {
   const { server, tls } = await secureServer({});
   const auth = ["digest", "digest", "ip"].map((scheme, at) => ({ scheme, auth: `user:${at}` }));
   const member = memberAt(server, { tls, auth }, 120_000);
-  for (const command of ["dump", "wchc", "top_traffic?limit=1"])
+  for (const command of ["connections", "dump", "wchc", "top_traffic?limit=1"])
     expect(await member.command(command)).toBe(`Basic ${btoa("user:1")}`);
   for (const command of ["monitor", "watch_summary?path=dump"])
     expect(await member.command(command)).toBe("none");
