@@ -10,9 +10,17 @@ export async function inspect<Subject extends keyof Inspections>(
   path: string,
 ): Promise<Inspections[Subject] | undefined> {
   const reply = await client.get(childOf(path, INSPECTIONS[subject])).catch(absence);
-  // A real znode with that name has a czxid.
-  if (typeof reply === "string" || reply.stat.czxid !== 0) return undefined;
-  return JSON.parse(new TextDecoder().decode(reply.data!));
+  return typeof reply === "string" ? undefined : inspectionIn<Subject>(reply);
+}
+
+const DECODER = new TextDecoder();
+
+/** Decodes the reply to an inspection. A real znode with that name has a czxid. */
+export function inspectionIn<Subject extends keyof Inspections>({
+  data,
+  stat,
+}: GetResult): Inspections[Subject] | undefined {
+  return stat.czxid === 0 ? JSON.parse(DECODER.decode(data!)) : undefined;
 }
 
 /** The path that the server sees. */

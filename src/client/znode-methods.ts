@@ -6,6 +6,7 @@ import {
   DELETE_ALL_IF_SAME,
   DELETE_UNCHANGED,
   type GuardedZnode,
+  LIST_MANY,
   MULTI_IF_UNCHANGED,
   SCAN_CHILDREN,
   type ScanPage,
@@ -23,6 +24,7 @@ import type {
   DeleteAllOptions,
   PageOptions,
 } from "./bulk/bulk-options.ts";
+import { listMany } from "./bulk/bulk-reads.ts";
 import { deleteUnchanged, multiIfUnchanged, scanChildren } from "./bulk/scan-calls.ts";
 import { ServerOffer } from "./bulk/server-offer.ts";
 import type { CallContext } from "./call-context.ts";
@@ -47,6 +49,7 @@ import { put } from "./calls/put.ts";
 import { dataBytes } from "./client-paths.ts";
 import type { ReadResult, ReadResults, WriteResults } from "./multi-op.ts";
 import { operationBatches } from "./operation-batches.ts";
+import type { ChildrenOp } from "./operations.ts";
 import { type GetOp, type ReadOp, WRITES, type WriteOp } from "./operations.ts";
 import * as requests from "./path-request.ts";
 import { SessionMethods } from "./session-methods.ts";
@@ -333,6 +336,11 @@ export abstract class ZnodeMethods extends SessionMethods {
    */
   getMany(paths: readonly string[], options?: CallOptions): Promise<ReadResult<GetOp>[]> {
     return rejectSurplus("getMany", arguments, 2) ?? bulk.getMany(this.#context, paths, options);
+  }
+
+  /** @internal */
+  [LIST_MANY](paths: readonly string[]): Promise<ReadResult<ChildrenOp>[]> {
+    return listMany(this.#context, paths, {});
   }
 
   /** @internal */

@@ -2,7 +2,8 @@
 // path that no znode can have, so other servers reply with NONODE. That path lies below the parent, so that the rules
 // and limits of the parent's subtree apply to it. The data of the reply is a {@link ScanPage} in JSON.
 
-/** The keys of the client's internal methods for `du`, `find` and guarded deletions. */
+/** The keys of the client's internal methods for walks, `du`, `find` and guarded deletions. */
+export const LIST_MANY: unique symbol = Symbol("listMany");
 export const SCAN_CHILDREN: unique symbol = Symbol("scanChildren");
 export const DELETE_UNCHANGED: unique symbol = Symbol("deleteUnchanged");
 export const DELETE_ALL_IF_SAME: unique symbol = Symbol("deleteAllIfSame");

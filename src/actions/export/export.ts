@@ -1,13 +1,13 @@
-import { inParallelBySize } from "../../base/concurrency.ts";
+import { forEachInParallel, IN_FLIGHT_MAX, inParallel } from "../../base/concurrency.ts";
+import { nextTurn } from "../../base/pacing.ts";
 import { type AclResult, type Client, type GetResult, KeeperError, type Stat } from "../../client/index.ts";
 import { counterOf } from "../../protocol/counter-marker.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
-import { isCode } from "../../protocol/is-code.ts";
+import { ignoreCode, isCode } from "../../protocol/is-code.ts";
 import { ZOOKEEPER_PATH } from "../../protocol/path.ts";
 import { ZXID_NONE } from "../../protocol/zxid.ts";
-import { inspect } from "../inspect.ts";
 import type { ChildLister } from "../walk/list-children.ts";
-import { absence, pacedWalk, type WidthLimit, withData } from "../walk/paced-walk.ts";
+import { absence, dataBatches, pacedWalk, type Visited, type WidthLimit } from "../walk/paced-walk.ts";
 import { walk } from "../walk/walk.ts";
 import type { WalkStep } from "../walk/walk-step.ts";
 import { exportedZnode } from "../znode-values.ts";
@@ -18,16 +18,17 @@ import {
   type SubtreeExport,
   sortedByPath,
 } from "./export-format.ts";
+import { type LifetimeReader, type LifetimeSource, lifetimeOf, lifetimeReader } from "./lifetimes.ts";
 
 /** How often a znode is read while its ACL keeps changing. */
 const READS_MAX = 100;
 
+/** How many groups of values an export reads at a time. */
+const DATA_READS_MAX = 8;
+
 /** The calls that an export needs. */
-export interface ExportSource extends ChildLister {
-  get(path: string): Promise<GetResult>;
+export interface ExportSource extends ChildLister, LifetimeSource {
   getAcl(path: string): Promise<AclResult>;
-  /** For a source that is no server, and so cannot be asked with an inspection. */
-  lifetimeOf?(path: string): Lifetime;
 }
 
 /** Whether the path is /zookeeper or lies below it. */
@@ -57,26 +58,33 @@ export async function readSubtree(
   onZnode?: (znode: ExportedZnode, unreadBytes: number) => void,
   onEphemeral?: (path: string) => void,
 ): Promise<SubtreeExport> {
-  const visited = await walk(client, root, { signal, includes: (path) => isExported(root, path) });
-  for (const { path, isEphemeral } of visited.values()) if (isEphemeral) onEphemeral?.(path);
+  const [visited, lifetimes] = await Promise.all([
+    walk(client, root, { signal, includes: (path) => isExported(root, path) }),
+    lifetimeReader(client, root),
+  ]);
+  const readAcl = async (path: string): Promise<Visited[]> => {
+    signal.throwIfAborted();
+    const read = await client.getAcl(path).catch(ignoreCode("NONODE"));
+    if (read?.stat.ephemeralOwner.isZero() === false) onEphemeral?.(path);
+    return read?.stat.ephemeralOwner.isZero() ? [{ path, acl: read.acl, stat: read.stat }] : [];
+  };
+  const found = (await inParallel(visited.keys(), readAcl, IN_FLIGHT_MAX)).flat();
   const znodes: ExportedZnode[] = [];
-  let done = 0;
-  let unreadBytes = 0;
-  for (const { dataLength, isEphemeral } of visited.values()) if (!isEphemeral) unreadBytes += dataLength;
-  await inParallelBySize(
-    visited.values(),
-    ({ dataLength }) => dataLength,
-    async ({ path, dataLength, isEphemeral }) => {
-      signal.throwIfAborted();
-      const read = await readZnode(client, root, path);
-      if (!isEphemeral) unreadBytes -= dataLength;
+  let done = visited.size - found.length;
+  let unreadBytes = found.reduce((sum, { stat }) => sum + stat.dataLength, 0);
+  const readValues = async (batch: readonly Visited[]): Promise<void> => {
+    signal.throwIfAborted();
+    for (const [at, read] of (await readZnodes(client, root, batch, lifetimes)).entries()) {
+      if (read instanceof Error) throw read;
+      unreadBytes -= batch[at]!.stat.dataLength;
       if (read !== undefined) {
         znodes.push(read.znode);
         onZnode?.(read.znode, unreadBytes);
       }
       progress(++done, visited.size);
-    },
-  );
+    }
+  };
+  await forEachInParallel(dataBatches(found), readValues, DATA_READS_MAX);
   return { root, znodes: sortedByPath(znodes) };
 }
 
@@ -96,42 +104,68 @@ export async function* readInSteps(
   width: Partial<WidthLimit>,
   onEphemeral?: (path: string) => void,
 ): AsyncIterable<WalkStep<ReadZnode>> {
-  let deniedLeaves = 0;
-  for await (const step of pacedWalk(client, root, width)) {
+  // The admin permission shows a znode's ACL but not its data. The walk only notices that if there are children.
+  const denied = new Set<string>();
+  const onDenied = (path: string): void => void denied.add(path);
+  const lifetimes = lifetimeReader(client, root);
+  // If the connection breaks, the walk reports that.
+  lifetimes.catch(() => {});
+  for await (const step of pacedWalk(client, root, { ...width, onDenied })) {
     for (const { path, stat } of step.found) if (!stat.ephemeralOwner.isZero()) onEphemeral?.(path);
-    const kept = new Map(
-      step.found.filter(({ path, stat }) => isExported(root, path, stat)).map((each) => [each.path, each]),
-    );
-    // The admin permission shows a znode's ACL but not its data. The walk only notices that if there are children.
-    const countLeaf = (path: string): void => {
-      if (kept.get(path)!.stat.numChildren === 0) deniedLeaves++;
-    };
-    if (kept.size === 0) yield { ...step, found: [], denied: step.denied + deniedLeaves };
-    // These are read between the ACL and the data, so equal czxids show that all three are of one znode.
-    const lifetimes = new Map([...kept.keys()].map((path) => [path, lifetimeOf(client, path)]));
-    // If the connection breaks, the reads of the data report that.
-    void Promise.allSettled(lifetimes.values());
-    for await (const batch of withData(client, [...kept.values()], countLeaf)) {
+    const kept = step.found.filter(({ path, stat }) => isExported(root, path, stat));
+    if (kept.length === 0) yield { ...step, found: [], denied: denied.size };
+    for (const batch of dataBatches(kept)) {
       const found: ReadZnode[] = [];
-      for (const { path, data, stat } of batch) {
-        const walked = kept.get(path)!;
-        const read = hasSameAcl(stat, walked.stat)
-          ? {
-              znode: {
-                ...exportedZnode(relativePath(root, path), data, walked.acl, counterOf(stat)),
-                ...(await lifetimes.get(path)),
-              },
-              stat,
-            }
-          : await readZnode(client, root, path).catch(absence);
-        if (read === "NOAUTH") deniedLeaves++;
-        else if (typeof read === "object") found.push(read);
+      for (const [at, read] of (await readZnodes(client, root, batch, await lifetimes)).entries()) {
+        if (read instanceof Error) onDenied(batch[at]!.path);
+        else if (read !== undefined) found.push(read);
       }
-      yield { ...step, found, denied: step.denied + deniedLeaves };
+      yield { ...step, found, denied: denied.size };
+      await nextTurn();
     }
   }
 }
 
+/** Adds their data to znodes whose ACLs have been read. A result is undefined if the znode is gone, or its denial. */
+async function readZnodes(
+  client: ExportSource,
+  root: string,
+  znodes: readonly Visited[],
+  lifetimesOf: LifetimeReader,
+): Promise<(ReadZnode | Error | undefined)[]> {
+  const paths = znodes.map(({ path }) => path);
+  const [lifetimes, values] = await Promise.all([lifetimesOf(paths), client.getMany(paths)]);
+  const results: (Promise<ReadZnode | Error | undefined> | ReadZnode | Error | undefined)[] = [];
+  for (const [at, { path, acl, stat: earlier }] of znodes.entries()) {
+    const value = values[at]!;
+    const lifetime = lifetimes[at];
+    if (!value.isOk) results.push(absence(value.error) === "NOAUTH" ? value.error : undefined);
+    else if (lifetime === undefined || !hasSameAcl(value.stat, earlier))
+      results.push(readZnode(client, root, path).catch(denial));
+    else results.push(readOf(root, path, value, acl, lifetime));
+  }
+  return Promise.all(results);
+}
+
+function denial(error: unknown): Error {
+  if (isCode(error, "NOAUTH")) return error as Error;
+  throw error;
+}
+
+function readOf(
+  root: string,
+  path: string,
+  { data, stat }: GetResult,
+  acl: AclResult["acl"],
+  lifetime: Lifetime,
+): ReadZnode {
+  return {
+    znode: Object.assign(exportedZnode(relativePath(root, path), data, acl, counterOf(stat)), lifetime),
+    stat,
+  };
+}
+
+/** Reads a znode alone, which works while it changes. */
 async function readZnode(client: ExportSource, root: string, path: string): Promise<ReadZnode | undefined> {
   try {
     for (let attempt = 0; attempt < READS_MAX; attempt++) {
@@ -141,14 +175,7 @@ async function readZnode(client: ExportSource, root: string, path: string): Prom
         client.getAcl(path),
       ]);
       if (!isExported(root, path, stat)) return undefined;
-      if (hasSameAcl(stat, guarded.stat))
-        return {
-          znode: {
-            ...exportedZnode(relativePath(root, path), data, guarded.acl, counterOf(stat)),
-            ...lifetime,
-          },
-          stat,
-        };
+      if (hasSameAcl(stat, guarded.stat)) return readOf(root, path, { data, stat }, guarded.acl, lifetime);
     }
   } catch (error) {
     if (isCode(error, "NONODE")) return undefined;
@@ -157,14 +184,6 @@ async function readZnode(client: ExportSource, root: string, path: string): Prom
   const hint = "its ACL kept changing while it was read";
   const codeNumber = ErrorCode.BADVERSION;
   throw new KeeperError({ code: "BADVERSION", codeNumber, path, op: "getACL", zxid: ZXID_NONE, hint });
-}
-
-/** Apache's servers do not reveal it, so their containers and TTL znodes look persistent. */
-async function lifetimeOf(source: ExportSource, path: string): Promise<Lifetime> {
-  if (source.lifetimeOf !== undefined) return source.lifetimeOf(path);
-  const { mode, ttlMs } = (await inspect(source, "znode", path)) ?? {};
-  if (mode === "persistent-ttl") return { mode: "ttl", ttlMs };
-  return mode === "container" ? { mode } : {};
 }
 
 /** Data and ACL take two requests. Data with the ACL of another time could be open to everybody in a copy. */

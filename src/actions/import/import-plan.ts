@@ -370,9 +370,18 @@ async function* inspect<Znode extends ExportedZnode>(
   znodes: readonly Znode[],
   signal: AbortSignal,
 ): AsyncIterable<[Znode, Existing]> {
+  const missing = new Set<string | undefined>();
   for (const batch of batchesFor(target, znodes)) {
     signal.throwIfAborted();
-    for (const [index, found] of (await target.inspect(batch)).entries()) yield [batch[index]!, found];
+    // Nothing can be below a missing znode, so a new subtree is inspected only in its first batch.
+    const asked = batch.filter(({ path }) => !(missing.has(parentOf(path)) && missing.add(path)));
+    const results = asked.length > 0 ? await target.inspect(asked) : [];
+    let at = 0;
+    for (const znode of batch) {
+      const found = znode === asked[at] ? results[at++]! : "missing";
+      if (found === "missing") missing.add(znode.path);
+      yield [znode, found];
+    }
   }
 }
 

@@ -1,7 +1,8 @@
-import type { ChildrenPage, ChildrenResult, PageOptions, WatchCallback } from "../../client/index.ts";
+import type { ChildrenPage, ChildrenResult, Client, PageOptions, WatchCallback } from "../../client/index.ts";
+import type { LIST_MANY } from "../../protocol/children-scan.ts";
 
-/** The calls that list children. A historical view has no pages. */
-export interface ChildLister {
+/** The calls that list children. A historical view has no bulk reads. */
+export interface ChildLister extends Partial<Pick<Client, typeof LIST_MANY>> {
   children(path: string, options?: { readonly watch?: WatchCallback }): Promise<ChildrenResult>;
   childrenPage?(path: string, options?: PageOptions): Promise<ChildrenPage>;
 }

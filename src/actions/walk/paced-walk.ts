@@ -2,8 +2,8 @@ import { batches } from "../../base/batches.ts";
 import { IN_FLIGHT_MAX } from "../../base/concurrency.ts";
 import { nextTurn } from "../../base/pacing.ts";
 import type { AclResult, Client, GetResult } from "../../client/index.ts";
+import { LIST_MANY } from "../../protocol/children-scan.ts";
 import { isCode } from "../../protocol/is-code.ts";
-import { listChildren } from "./list-children.ts";
 import { Traversal } from "./walk.ts";
 import type { WalkStep } from "./walk-step.ts";
 
@@ -12,6 +12,11 @@ export type Visited = AclResult & { readonly path: string };
 
 /** Lists of children are requested together as long as they add up to this many names. */
 const NAMES_PER_TURN = 10_000;
+
+/** What a bulk read adds to the data of each znode. */
+const RESULT_BYTES = 81;
+
+type Sized = { readonly path: string; readonly stat: { readonly dataLength: number } };
 
 /** Keeps a walk out of very wide znodes. */
 export interface WidthLimit {
@@ -72,31 +77,36 @@ async function addFamilies(
     bytes: NAMES_PER_TURN,
     bytesOf: ({ stat }) => stat.numChildren,
   })) {
-    const lists = await Promise.all(batch.map(({ path }) => listChildren(client, path).catch(absence)));
-    for (const [index, list] of lists.entries()) {
-      if (list === "NOAUTH") denied.push(batch[index]!.path);
-      else if (list !== "NONODE") traversal.descend(batch[index]!.path, list.children);
+    for (const [index, list] of (await client[LIST_MANY](batch.map(({ path }) => path))).entries()) {
+      if (list.isOk) traversal.descend(batch[index]!.path, list.children);
+      else if (absence(list.error) === "NOAUTH") denied.push(batch[index]!.path);
     }
   }
   return denied;
 }
 
+/** Splits znodes into groups whose data usually fits into one reply. */
+export function dataBatches<T extends Sized>(znodes: readonly T[]): Iterable<T[]> {
+  return batches(znodes, {
+    count: IN_FLIGHT_MAX,
+    bytes: 900_000,
+    bytesOf: ({ stat }) => RESULT_BYTES + stat.dataLength,
+  });
+}
+
 /** Reads the data of znodes whose sizes are known, at most about a megabyte in each turn of the event loop. */
 export async function* withData(
-  client: Client,
-  znodes: readonly { readonly path: string; readonly stat: { readonly dataLength: number } }[],
+  client: Pick<Client, "getMany">,
+  znodes: readonly Sized[],
   onForbidden?: (path: string) => void,
 ): AsyncIterable<(GetResult & { readonly path: string })[]> {
-  for (const batch of batches(znodes, {
-    count: IN_FLIGHT_MAX,
-    bytes: 1 << 20,
-    bytesOf: ({ stat }) => stat.dataLength,
-  })) {
-    const results = await Promise.all(
-      batch.map(({ path }) => client.get(path).then((got) => ({ ...got, path }), absence)),
-    );
-    for (const [index, { path }] of batch.entries()) if (results[index] === "NOAUTH") onForbidden?.(path);
-    yield results.filter((result) => typeof result !== "string");
+  for (const batch of dataBatches(znodes)) {
+    const paths = batch.map(({ path }) => path);
+    yield (await client.getMany(paths)).flatMap((result, at) => {
+      if (result.isOk) return { path: paths[at]!, data: result.data, stat: result.stat };
+      if (absence(result.error) === "NOAUTH") onForbidden?.(paths[at]!);
+      return [];
+    });
     await nextTurn();
   }
 }

@@ -1,10 +1,16 @@
-import { IN_FLIGHT_MAX, inParallel } from "../../base/concurrency.ts";
+import { batches } from "../../base/batches.ts";
+import { IN_FLIGHT_MAX } from "../../base/concurrency.ts";
 import { Fifo } from "../../base/fifo.ts";
 import type { WatchCallback } from "../../client/index.ts";
+import { LIST_MANY } from "../../protocol/children-scan.ts";
 import { isCode } from "../../protocol/is-code.ts";
 import { CONFIG_PATH, childOf, parentOf } from "../../protocol/path.ts";
 import { RULES_PATH } from "../../protocol/rules.ts";
 import { type ChildLister, listChildren } from "./list-children.ts";
+
+const STEP = { count: IN_FLIGHT_MAX, bytes: Number.POSITIVE_INFINITY, bytesOf: () => 0 };
+/** On Apache each of these is a request, so this stays well below `pendingCallsMax`. */
+const BULK_PATHS_MAX = 2 * IN_FLIGHT_MAX;
 
 /** The order of every walk: batches of paths, parents before their children. */
 export class Traversal {
@@ -50,9 +56,8 @@ export interface WalkEntry {
   /** 0 for the root of the walk. */
   readonly depth: number;
   readonly children: readonly string[];
-  /** The size of its data when it was listed, or 0 if it may not be read. */
+  /** The size of its data when it was listed, or 0 if it may not be read or the walk has not asked for sizes. */
   readonly dataLength: number;
-  readonly isEphemeral?: true;
 }
 
 export interface WalkOptions {
@@ -63,6 +68,8 @@ export interface WalkOptions {
   readonly includes?: (path: string) => boolean;
   /** Called for a znode that may not be read. Without this callback, the walk rejects with the error. */
   readonly onDenied?: (path: string) => void;
+  /** Sizes take a request for each znode, and so do watches. Names alone are read in bulk. */
+  readonly readsSizes?: boolean;
   /** Returns the callback for a child watch, which is then set on every znode. */
   readonly watch?: (path: string) => WatchCallback;
 }
@@ -78,39 +85,45 @@ export async function walk(
 ): Promise<Map<string, WalkEntry>> {
   const visited = new Map<string, WalkEntry>();
   const traversal = new Traversal(root);
-  const visit = async (path: string): Promise<void> => {
-    options.signal?.throwIfAborted();
-    if (options.includes?.(path) === false) return;
-    const depth = path === root ? 0 : visited.get(parentOf(path)!)!.depth + 1;
-    const listing = await listingOf(client, path, depth === 0, options);
-    if (listing === undefined) return;
-    visited.set(path, { path, depth, ...listing });
-    if (depth < (options.depthMax ?? Number.POSITIVE_INFINITY)) traversal.descend(path, listing.children);
+  const { signal, includes, onDenied, depthMax = Number.POSITIVE_INFINITY } = options;
+  const visit = async (paths: readonly string[]): Promise<void> => {
+    signal?.throwIfAborted();
+    for (const [at, listing] of (await listingsOf(client, paths, options)).entries()) {
+      const path = paths[at]!;
+      const depth = path === root ? 0 : visited.get(parentOf(path)!)!.depth + 1;
+      if (listing instanceof Error) {
+        if (depth > 0 && isCode(listing, "NONODE")) continue;
+        if (depth === 0 || !isCode(listing, "NOAUTH") || onDenied === undefined) throw listing;
+        onDenied(path);
+      }
+      const { children: names = [], stat } = listing instanceof Error ? {} : listing;
+      const children = withoutRules(path, names).sort(byCodeUnit);
+      visited.set(path, { path, depth, children, dataLength: stat?.dataLength ?? 0 });
+      if (depth < depthMax) traversal.descend(path, children);
+    }
   };
-  for (const paths of traversal.batches()) await inParallel(paths, visit, IN_FLIGHT_MAX);
+  const isBulk = usesBulk(client, options);
+  for (const paths of traversal.batches(isBulk ? BULK_PATHS_MAX : IN_FLIGHT_MAX))
+    await Promise.all([...batches(includes ? paths.filter(includes) : paths, STEP)].map(visit));
   return new Map([...visited].sort(([a, x], [b, y]) => x.depth - y.depth || byCodeUnit(a, b)));
 }
 
-async function listingOf(
+function usesBulk(client: ChildLister, { watch, readsSizes }: WalkOptions): boolean {
+  return client[LIST_MANY] !== undefined && watch === undefined && !readsSizes;
+}
+
+type Listing = { readonly children: readonly string[]; readonly stat?: { readonly dataLength: number } };
+
+async function listingsOf(
   client: ChildLister,
-  path: string,
-  isRoot: boolean,
-  { watch, onDenied }: WalkOptions,
-): Promise<Pick<WalkEntry, "children" | "dataLength" | "isEphemeral"> | undefined> {
-  try {
-    const { children, stat } = await listChildren(client, path, watch?.(path));
-    return {
-      children: withoutRules(path, children).sort(byCodeUnit),
-      dataLength: stat.dataLength,
-      ...(!stat.ephemeralOwner.isZero() && { isEphemeral: true }),
-    };
-  } catch (error) {
-    if (isRoot) throw error;
-    if (isCode(error, "NONODE")) return undefined;
-    if (!isCode(error, "NOAUTH") || onDenied === undefined) throw error;
-    onDenied(path);
-    return { children: [], dataLength: 0 };
-  }
+  paths: readonly string[],
+  options: WalkOptions,
+): Promise<(Listing | Error)[]> {
+  if (usesBulk(client, options))
+    return (await client[LIST_MANY]!(paths)).map((list) => (list.isOk ? list : list.error));
+  return Promise.all(
+    paths.map((path) => listChildren(client, path, options.watch?.(path)).catch((error: Error) => error)),
+  );
 }
 
 /** The paths of a walk in the order of `ls -R`: a znode's children all together, then the subtree of each. */

@@ -1,6 +1,11 @@
 import type { Client } from "../../client/client.ts";
 import { KeeperError } from "../../client/errors.ts";
-import { DELETE_UNCHANGED, MULTI_IF_UNCHANGED, SCAN_CHILDREN } from "../../protocol/children-scan.ts";
+import {
+  DELETE_UNCHANGED,
+  LIST_MANY,
+  MULTI_IF_UNCHANGED,
+  SCAN_CHILDREN,
+} from "../../protocol/children-scan.ts";
 import type { CommandConnection } from "./connection.ts";
 import { callFailure } from "./failure.ts";
 
@@ -10,6 +15,7 @@ const CALLS: ReadonlySet<string | symbol> = new Set<keyof Client>([
   "delete",
   "exists",
   "get",
+  "getMany",
   "set",
   "children",
   "childrenPage",
@@ -25,6 +31,7 @@ const CALLS: ReadonlySet<string | symbol> = new Set<keyof Client>([
   "config",
   "reconfig",
   "watch",
+  LIST_MANY,
   SCAN_CHILDREN,
   DELETE_UNCHANGED,
   MULTI_IF_UNCHANGED,

@@ -8,60 +8,83 @@ import type { CallOptions } from "../call-options.ts";
 import { withChroot } from "../client-paths.ts";
 import type { KeeperError } from "../errors.ts";
 import { Call } from "../machine/call.ts";
-import { type ReadResult, readResults, wireOp } from "../multi-op.ts";
-import { type GetOp, op } from "../operations.ts";
+import { type ReadResult, type ReadSuccess, readResults, wireOp } from "../multi-op.ts";
+import { type ChildrenOp, type GetOp, op, type ReadOp } from "../operations.ts";
 import type { ChildrenWithDataResult, ChildWithData } from "./bulk-options.ts";
 import { listPages } from "./children-pages.ts";
 import { forEachPath, requestBatches } from "./path-batches.ts";
 import { NOT_OFFERED } from "./server-offer.ts";
 
 const PAGE_SIZE = 1000;
+/** More than fits into a reply, so a list is split only where it exceeds the server's `jute.maxbuffer`. */
+const WHOLE_PAGE_SIZE = 1_000_000;
 
 /** Reads any number of znodes of any size. */
-export async function readMany(
+export function readMany(
   context: CallContext,
   paths: readonly string[],
   options: CallOptions,
 ): Promise<ReadResult<GetOp>[]> {
-  const results: ReadResult<GetOp>[] = [];
-  for (const batch of requestBatches(context, paths))
-    results.push(...(await getBatch(context, batch, options)));
-  return results;
+  return readEach(context, paths, options, op.get, async (path) => {
+    const { data, stat } = await context.client.get(path, options);
+    return { isOk: true, type: "get", data, stat };
+  });
+}
+
+/** Lists any number of znodes, with any number of children. */
+export function listMany(
+  context: CallContext,
+  paths: readonly string[],
+  options: CallOptions,
+): Promise<ReadResult<ChildrenOp>[]> {
+  return readEach(context, paths, options, op.children, async (path) => {
+    // A child that is deleted and created again is in two pages.
+    const names = new Set<string>();
+    for await (const { children } of listPages(context, path, undefined, WHOLE_PAGE_SIZE, options))
+      for (const name of children) names.add(name);
+    return { isOk: true, type: "children", children: [...names] };
+  });
 }
 
 /**
- * Uses a multiRead only on a server with bulk reads, because that one fails a reply that is too large for this client.
- * Apache would send it, and the connection would be lost.
+ * Makes one kind of read for each path. It uses a multiRead only on a server with bulk reads, because that one fails a
+ * reply that is too large for this client. Apache would send it, and the connection would be lost.
+ * @param readAlone reads one path, where a multiRead cannot
  */
-async function getBatch(
+export async function readEach<Op extends ReadOp, Alone extends ReadSuccess<Op>>(
   context: CallContext,
   paths: readonly string[],
   options: CallOptions,
-): Promise<ReadResult<GetOp>[]> {
+  operationOf: (path: string) => Op,
+  readAlone: (path: string) => Promise<Alone>,
+): Promise<(ReadResult<Op> | Alone)[]> {
   const { client, offer } = context;
-  if (paths.length > 1) {
-    const operations = paths.map(op.get);
-    const call = new Call(OpCode.multiRead, null, {
-      extra: operations.map((each) => wireOp(each, client.chroot)),
-    });
-    try {
-      const results = await offer.submit<readonly MultiResult[]>(call, options, OpCode.listWithData);
-      if (results !== NOT_OFFERED) return readResults(operations, results, call.zxid) as ReadResult<GetOp>[];
-    } catch (error) {
-      if (!isCode(error, "MARSHALLINGERROR")) throw error;
-      const first = await getBatch(context, paths.slice(0, paths.length >> 1), options);
-      return first.concat(await getBatch(context, paths.slice(first.length), options));
+  const readBatch = async (batch: readonly string[]): Promise<(ReadResult<Op> | Alone)[]> => {
+    if (batch.length > 1) {
+      const operations = batch.map((path) => operationOf(path));
+      const call = new Call(OpCode.multiRead, null, {
+        extra: operations.map((each) => wireOp(each, client.chroot)),
+      });
+      try {
+        const results = await offer.submit<readonly MultiResult[]>(call, options, OpCode.listWithData);
+        if (results !== NOT_OFFERED) return readResults(operations, results, call.zxid) as ReadResult<Op>[];
+      } catch (error) {
+        // The second code stands for the server's own limits of a multiRead.
+        if (!isCode(error, "MARSHALLINGERROR", "BADARGUMENTS")) throw error;
+        const first = await readBatch(batch.slice(0, batch.length >> 1));
+        return first.concat(await readBatch(batch.slice(first.length)));
+      }
     }
-  }
-  return forEachPath(context, paths, async (path): Promise<ReadResult<GetOp>> => {
-    try {
-      const { data, stat } = await client.get(path, options);
-      return { isOk: true, type: "get", data, stat };
-    } catch (error) {
-      if (isCode(error, "NONODE", "NOAUTH")) return { isOk: false, error: error as KeeperError };
-      throw error;
-    }
-  });
+    return forEachPath(context, batch, (path) =>
+      readAlone(path).catch((error: unknown) => {
+        if (isCode(error, "NONODE", "NOAUTH")) return { isOk: false, error: error as KeeperError } as const;
+        throw error;
+      }),
+    );
+  };
+  const results: (ReadResult<Op> | Alone)[] = [];
+  for (const batch of requestBatches(context, paths)) results.push(...(await readBatch(batch)));
+  return results;
 }
 
 /** Reads the children in one request if the server can and the reply fits, and otherwise page by page. */

@@ -1,6 +1,6 @@
 import { batches } from "../../base/batches.ts";
 import type { ScanPosition } from "../../protocol/children-scan.ts";
-import { ignoreCode, isCode } from "../../protocol/is-code.ts";
+import { isCode } from "../../protocol/is-code.ts";
 import { childOf, parentOf, ZOOKEEPER_PATH } from "../../protocol/path.ts";
 import { TRIAL_END } from "../../protocol/trial.ts";
 import { formatAcl, Perms } from "../acl.ts";
@@ -8,6 +8,8 @@ import type { BasicCalls, CallContext } from "../call-context.ts";
 import type { CallOptions } from "../call-options.ts";
 import { withChroot } from "../client-paths.ts";
 import { KeeperError } from "../errors.ts";
+import { op } from "../operations.ts";
+import { listMany, readEach } from "./bulk-reads.ts";
 import { listPages } from "./children-pages.ts";
 import { forEachPath } from "./path-batches.ts";
 import { scanChildren } from "./scan-calls.ts";
@@ -41,22 +43,28 @@ export async function checkDeletion(
   const levels: Parent[][] = [];
   let size: number = 0;
   let next: Parent[] = [];
-  const visit = async (path: string): Promise<void> => {
-    const page = await listPages(context, path, undefined, 1, options)
-      .next()
-      .then(
-        ({ value }) => value!,
-        async (error: unknown) => {
-          if (requireReadable || !isCode(error, "NOAUTH") || (await permissions.probe(path)) === "NOTEMPTY")
-            throw error;
-        },
-      );
-    size++;
-    if (page === undefined || page.children.length === 0) return;
-    next.push({ path, children: page.stat.numChildren });
-    await permissions.require(childOf(path, page.children[0]!));
+  // A wide parent is read alone, and then one of its children is enough.
+  const firstChild = async (path: string) => {
+    const { children, stat } = (await listPages(context, path, undefined, 1, options).next()).value!;
+    return { isOk: true, type: "children", children, count: stat.numChildren } as const;
   };
-  await visit(root);
+  const visit = async (paths: readonly string[]): Promise<void> => {
+    const results = await readEach(context, paths, options, op.children, firstChild);
+    const lists = new Map(paths.map((path, at) => [path, results[at]!]));
+    await forEachPath(context, paths, async (path) => {
+      const list = lists.get(path)!;
+      if (!list.isOk) {
+        if (list.error.code === "NONODE" && path !== root) return;
+        if (requireReadable || list.error.code !== "NOAUTH" || (await permissions.probe(path)) === "NOTEMPTY")
+          throw list.error;
+      }
+      size++;
+      if (!list.isOk || list.children.length === 0) return;
+      next.push({ path, children: "count" in list ? list.count : list.children.length });
+      await permissions.require(childOf(path, list.children[0]!));
+    });
+  };
+  await visit([root]);
   await permissions.require(root);
   while (next.length > 0) {
     levels.push(next);
@@ -67,8 +75,7 @@ export async function checkDeletion(
         size += parent.children;
       else unknown.push(parent);
     }
-    for await (const paths of childPaths(context, unknown, options))
-      await forEachPath(context, paths, (path) => visit(path).catch(ignoreCode("NONODE")));
+    for await (const paths of childPaths(context, unknown, options)) await visit(paths);
   }
   return { size, levels };
 }
@@ -102,12 +109,11 @@ export async function* childPaths(
     const paths = group.map(({ path }) => path);
     if (paths.length === 1) yield* pagesOf(context, paths[0]!, options);
     else {
-      const lists = await forEachPath(context, paths, async (parent) => {
-        const pages: string[][] = [];
-        for await (const page of pagesOf(context, parent, options)) pages.push(page);
-        return pages;
+      yield (await listMany(context, paths, options)).flatMap((list, at) => {
+        if (list.isOk) return list.children.map((name) => childOf(paths[at]!, name));
+        if (list.error.code === "NONODE") return [];
+        throw list.error;
       });
-      yield lists.flat(2);
     }
   }
 }

@@ -4,6 +4,7 @@ import { readMultiRequest, writeMultiEnd, writePartHeader } from "../../protocol
 import { OpCode } from "../../protocol/opcode.ts";
 import { writeListedNames, writeListedStat } from "../access/rules/unlisted.ts";
 import { BULK_REPLY_BYTES_MAX } from "./bulk/dialect.ts";
+import { serveZnodeInspection } from "./bulk/discovery.ts";
 import { readable, writeDescendants, writeList } from "./bulk/lists.ts";
 import { ReplyLimit } from "./bulk/reply-limit.ts";
 import { steppedReadOperation } from "./define.ts";
@@ -78,6 +79,8 @@ function readPart(context: ReadContext, op: BulkMultiOp, limit: ReplyLimit): Err
   if (type === OpCode.exists && op.path?.includes("\0")) return ErrorCode.BADARGUMENTS;
   const { body, tree } = context;
   const node = readable(context, op.path);
+  if (node === ErrorCode.NONODE && type === OpCode.getData && serveZnodeInspection(context, op.path!))
+    return ErrorCode.OK;
   if (node < 0) return node as ErrorCode;
   if (type === OpCode.getData) tree.writeData(node, body);
   else if (type !== OpCode.exists) writeListedNames(tree, node, op.path, body);

@@ -85,7 +85,7 @@ const world = actionWorld();
 
 test("a text is matched as UTF-8, and a znode that is hidden before its data is read is reported", async () => {
   const root = await world.plant("/é", "/e", "/hidden");
-  const client = intercept(world.zk, "get", (path) => path.endsWith("/hidden") && world.protect(path, "c"));
+  const client = intercept(world.zk, "getMany", () => world.protect(`${root}/hidden`, "c"));
   const onFound = vi.fn();
   expect(await findZnodes(client, root, { texts: ["é"] }, { signal, onFound })).toEqual({
     count: 1,

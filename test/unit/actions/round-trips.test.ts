@@ -3,6 +3,7 @@ import { afterEach, describe, expect, test, vi } from "vitest";
 import { applyDeletion, planDeletion } from "../../../src/actions/delete-found.ts";
 import { readInSteps, readSubtree } from "../../../src/actions/export/export.ts";
 import type { ExportedZnode } from "../../../src/actions/export/export-format.ts";
+import { findZnodes } from "../../../src/actions/find.ts";
 import { ChangeWatch } from "../../../src/actions/follow/change-watch.ts";
 import { SubtreeMirror } from "../../../src/actions/follow/subtree-mirror.ts";
 import { type ImportSubtreeOptions, importSubtree } from "../../../src/actions/import/import-subtree.ts";
@@ -13,6 +14,7 @@ import { walk } from "../../../src/actions/walk/walk.ts";
 import { nextTurn } from "../../../src/base/pacing.ts";
 import { pauseTimer, performance } from "../../../src/base/real-time.ts";
 import { NOT_OFFERED, ServerOffer } from "../../../src/client/bulk/server-offer.ts";
+import { CallDispatcher } from "../../../src/client/call-dispatcher.ts";
 import { type Client, ConnectionError, op, parseAcl, READ_ACL } from "../../../src/client/index.ts";
 import { DELETE_UNCHANGED, SCAN_CHILDREN } from "../../../src/protocol/children-scan.ts";
 import { counterOf } from "../../../src/protocol/counter-marker.ts";
@@ -140,6 +142,34 @@ describe("with 2,221 small znodes,", () => {
       withoutExtensions(zk);
       return 1 + (await deleteFound(zk));
     }));
+});
+
+describe.each([
+  ["a wide subtree", flat(2000)],
+  [
+    "a deep one",
+    ["", ...FIRST.flatMap((top) => Array.from({ length: 20 }, (_, at) => top + "/n".repeat(at)))],
+  ],
+])("on %s,", (_, paths) => {
+  test.each<[string, number, (zk: Client) => Promise<unknown>]>([
+    ["a listing", 0.1, (zk) => walk(zk, "/t")],
+    ["an export", 1.1, exportAll],
+    ["a deletion", 1.2, (zk) => zk.deleteAll("/t", { batchSize: 100 })],
+  ])("%s sends at most %d requests for each znode", async (_, max, action) => {
+    const { zk, run } = await distant(paths);
+    const submit = vi.spyOn(CallDispatcher.prototype, "submit");
+    await run(action(zk));
+    expect(submit.mock.calls.length).toBeGreaterThan(0);
+    expect(submit.mock.calls.length / paths.length).toBeLessThanOrEqual(max);
+  });
+});
+
+test("a search for data reads many small parents together", async () => {
+  const { actor, zk, run } = await distant(TREE);
+  const [startMs, found] = [actor.nowMs, [] as unknown[]];
+  await run(findZnodes(zk, "/t", { texts: ["a"] }, { signal, onFound: (znodes) => found.push(...znodes) }));
+  expect(found).toHaveLength(TREE.length - 1);
+  expect((actor.nowMs - startMs) / ROUND_TRIP_MS).toBeLessThanOrEqual(10);
 });
 
 describe("of large values, at most 8 MiB are in flight in", () => {

@@ -12,6 +12,7 @@ import {
 } from "../../../src/actions/quota.ts";
 import { planAclChange, writeAcls } from "../../../src/actions/set-acl.ts";
 import { connect, READ_ACL } from "../../../src/client/index.ts";
+import { LIST_MANY } from "../../../src/protocol/children-scan.ts";
 import { MARKER_INTERVAL_MS } from "../../../src/protocol/operation-marker.ts";
 import { zxidText } from "../../../src/protocol/zxid.ts";
 import {
@@ -177,7 +178,7 @@ test("a quota is found from above and below, and its removal keeps the other quo
     await quotaAbove(world.zk, `${root}/a/x`),
     await quotaAbove(world.zk, `${root}/a`),
   ]).toEqual([`${root}/a`, undefined, `${root}/a`, undefined]);
-  await expect(quotaBelow(intercept(world.zk, "childrenPage", lose), root)).rejects.toBe(LOST);
+  await expect(quotaBelow(intercept(world.zk, LIST_MANY, lose), root)).rejects.toBe(LOST);
   await expect(createQuota(intercept(world.zk, "create", once(lose)), `${root}/c`, limits)).rejects.toBe(
     LOST,
   );

@@ -54,6 +54,8 @@ export async function historicalClient(
     get: read,
     children: read,
     getAcl: read,
+    getMany: (paths) =>
+      Promise.all(paths.map(async (path) => ({ isOk: true, type: "get", ...(await read(path)) }) as const)),
     lifetimeOf(path) {
       const { mode, ttlMs } = znodes.get(path)?.znode ?? {};
       return mode === "container" || mode === "ttl" ? { mode, ttlMs } : {};

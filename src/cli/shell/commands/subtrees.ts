@@ -102,7 +102,12 @@ export const find: ShellCommand = {
     const root = checkPath(args.args[0]!);
     const depthMax = parseLevels(args.value("L")) ?? Number.POSITIVE_INFINITY;
     const onDenied = (path: string): void => context.err(`${path}: not readable`);
-    const visited = await walk(context.client, root, { depthMax, onDenied, signal: context.signal });
+    const visited = await walk(context.client, root, {
+      depthMax,
+      onDenied,
+      readsSizes: true,
+      signal: context.signal,
+    });
     const pattern = args.value("name");
     const named = levelOrder(visited, root).filter(
       (path) => pattern === undefined || matchesGlob(pattern, nameOf(path)),

@@ -3,6 +3,7 @@
 
 import { BULK_READS, BULK_WRITES, encodeOffer, OFFER_PATH_PREFIX } from "../../../protocol/bulk-discovery.ts";
 import { ErrorCode } from "../../../protocol/error-code.ts";
+import { INSPECTIONS } from "../../../protocol/inspection.ts";
 import { Stat } from "../../../protocol/records/data.ts";
 import { RULES_REPORT_PATH, WRITERS_REPORT_PATH } from "../../../protocol/rules.ts";
 import type { ReadContext } from "../operation.ts";
@@ -86,6 +87,11 @@ export function serveReport(context: ReadContext, path: string): ErrorCode {
   if (!context.access.managesRules) return ErrorCode.NOAUTH;
   writeReply(context, context.report(path === RULES_REPORT_PATH ? "rules" : "writers"));
   return ErrorCode.OK;
+}
+
+/** Serves the one inspection that is cheap enough for a multiRead. Returns false, and writes nothing, otherwise. */
+export function serveZnodeInspection(context: ReadContext, path: string): boolean {
+  return path.endsWith(INSPECTIONS.znode) && serveReport(context, path) === ErrorCode.OK;
 }
 
 function featureFlags({ offersBulkWrites, options }: ReadContext): Uint8Array {

@@ -5,6 +5,7 @@ import { pacedWalk, withData } from "../../../../src/actions/walk/paced-walk.ts"
 import { byCodeUnit, levelOrder, Traversal, walk } from "../../../../src/actions/walk/walk.ts";
 import type { PageOptions } from "../../../../src/client/bulk/bulk-options.ts";
 import type { Client } from "../../../../src/client/index.ts";
+import { LIST_MANY } from "../../../../src/protocol/children-scan.ts";
 import { nameOf } from "../../../../src/protocol/path.ts";
 import { RULES_PATH } from "../../../../src/protocol/rules.ts";
 import {
@@ -52,8 +53,8 @@ describe("a walk", () => {
     const root = await world.plant("/b", "/b/y", "/b/y/deep", "/a", "/a/x", "/gone");
     const client = intercept(
       world.zk,
-      "childrenPage",
-      (path) => path.endsWith("gone") && world.ann.delete(path),
+      LIST_MANY,
+      (paths) => paths.includes(`${root}/gone`) && world.ann.delete(`${root}/gone`),
     );
     const visited = await walk(client, root, { depthMax: 2 });
     expect(below(root, visited.keys())).toEqual(["", "/a", "/b", "/a/x", "/b/y"]);
@@ -109,7 +110,7 @@ describe("a paced walk", () => {
       (await collect(withData(world.zk, Array(count).fill({ path: "/", stat: { dataLength } })))).map(
         ({ length }) => length,
       );
-    expect([await sizesOf(1001, 0), await sizesOf(3, 500_000)]).toEqual([
+    expect([await sizesOf(1001, 0), await sizesOf(3, 400_000)]).toEqual([
       [1000, 1],
       [2, 1],
     ]);
@@ -123,7 +124,11 @@ describe("an export", () => {
   test("skips a znode that is deleted meanwhile, and reports its progress", async () => {
     const root = await world.plant("/gone");
     const steps: unknown[] = [];
-    const client = intercept(world.zk, "get", (path) => path !== root && world.ann.delete(path));
+    const client = intercept(
+      world.zk,
+      "getMany",
+      once(() => world.ann.delete(`${root}/gone`)),
+    );
     const { znodes } = await read(client, root, (...step) => void steps.push(step));
     expect([znodes.length, steps.join(" ")]).toEqual([1, "1,2 2,2"]);
   });
@@ -131,22 +136,24 @@ describe("an export", () => {
   test("stops when it is interrupted after the walk, and when a read fails", async () => {
     const root = await world.plant();
     const controller = new AbortController();
-    const interrupted = intercept(world.zk, "childrenPage", () => controller.abort());
+    const interrupted = intercept(world.zk, LIST_MANY, () => controller.abort());
     await expect(readSubtree(interrupted, root, () => {}, controller.signal)).rejects.toThrow("aborted");
-    await expect(read(intercept(world.zk, "get", lose), root)).rejects.toBe(LOST);
+    await expect(read(intercept(world.zk, "getMany", lose), root)).rejects.toBe(LOST);
   });
 
   test("gives up on a znode whose ACL changes between every two reads", async () => {
     const root = await world.plant();
     let reads = 0;
-    const restless = intercept(world.zk, "getAcl", () => world.protect(root, ++reads % 2 ? "r" : "rw"));
+    const change = () => world.protect(root, ++reads % 2 ? "r" : "rw");
+    const restless = intercept(intercept(world.zk, "getMany", change), "getAcl", change);
     await expect(read(restless, root)).rejects.toMatchObject({
       code: "BADVERSION",
       path: root,
       op: "getACL",
       hint: "its ACL kept changing while it was read",
     });
-    expect(reads).toBe(100);
+    // Three changes precede the reads of the znode alone.
+    expect(reads).toBe(3 + 100);
   });
 
   test.each([
@@ -213,12 +220,13 @@ test("wide parents that are listed in separate turns keep their own children and
 test("a leaf that is hidden during its export still counts in a last step without znodes", async () => {
   const root = await world.plant("/a", "/b");
   await world.zk.create(`${root}/b/lock`, { mode: "ephemeral" });
-  const perms = ["r", "c"];
-  const client = intercept(
+  // The first change makes the export read the leaf again, and the second hides it.
+  const changed = intercept(
     world.zk,
-    "get",
-    (path) => path === `${root}/a` && world.protect(path, perms.shift()!),
+    "getMany",
+    (paths) => paths.includes(`${root}/a`) && world.protect(`${root}/a`, "r"),
   );
+  const client = intercept(changed, "get", (path) => path === `${root}/a` && world.protect(path, "c"));
   expect((await collect(readInSteps(client, root, {}))).at(-1)).toMatchObject({ found: [], denied: 1 });
 });
 

@@ -94,10 +94,12 @@ test("an import reports only the warnings that apply, and that it has pruned not
     "file",
     context.err,
   );
+  const jobs = expect.stringContaining("will run again");
   const request = { root: await world.plant(), prunes: true, sourceWarnings: ["odd"] };
-  expect(await runImport("import", exported, request, context)).toMatchObject({ warnings: ["odd"] });
+  expect(await runImport("import", exported, request, context)).toMatchObject({ warnings: ["odd", jobs] });
   expect(lines).toEqual([
     "odd",
+    jobs,
     expect.stringContaining("1 created, 0 updated, 0 deleted"),
     `Note: ${VERSIONS_NOTE}.`,
   ]);

@@ -10,6 +10,7 @@ import { READS } from "../../../../src/cli/views/reads.ts";
 import { showTree } from "../../../../src/cli/views/tree.ts";
 import type { WatchableOptions } from "../../../../src/client/call-options.ts";
 import type { Client } from "../../../../src/client/client.ts";
+import { LIST_MANY } from "../../../../src/protocol/children-scan.ts";
 import { Int64 } from "../../../../src/protocol/int64.ts";
 import { viewContext } from "../../../support/cli/command-contexts.ts";
 import { ABORTED, lose, NEVER_ABORTED } from "../../../support/clients/action-world.ts";
@@ -117,7 +118,9 @@ describe("ls", () => {
   });
 
   test("tree leaves out the size of a znode that has just been deleted", async () => {
-    const { seen, context } = viewOn({ childrenPage: children, exists: async () => null });
+    const listMany = (paths: readonly string[]) =>
+      Promise.all(paths.map(async (path) => ({ isOk: true, ...(await children(path)) })));
+    const { seen, context } = viewOn({ [LIST_MANY]: listMany, exists: async () => null });
     await showTree("/a", { levels: undefined, stat: true }, context);
     expect(seen.out).toEqual(["/a", "├── B", "└── c", "\n2 znodes below /a"]);
   });

@@ -1,0 +1,37 @@
+// Finds out which znodes are containers or have a TTL. Apache's servers do not reveal that, so theirs look persistent.
+
+import type { Client, GetResult } from "../../client/index.ts";
+import { INSPECTIONS, type ZnodeInspection } from "../../protocol/inspection.ts";
+import { childOf } from "../../protocol/path.ts";
+import { inspect, inspectionIn } from "../inspect.ts";
+import type { Lifetime } from "./export-format.ts";
+
+/** The calls that reveal lifetimes. */
+export interface LifetimeSource extends Pick<Client, "getMany"> {
+  get(path: string): Promise<GetResult>;
+  /** For a source that is no server, and so cannot be asked with an inspection. */
+  lifetimeOf?(path: string): Lifetime;
+}
+
+/** A result is undefined if that znode has to be asked alone. */
+export type LifetimeReader = (paths: readonly string[]) => Promise<readonly (Lifetime | undefined)[]>;
+
+/** The lifetime of one znode. */
+export async function lifetimeOf(source: LifetimeSource, path: string): Promise<Lifetime> {
+  return source.lifetimeOf?.(path) ?? lifetimeIn(await inspect(source, "znode", path));
+}
+
+/** Returns a function for many znodes below `root`. A server of 0.10.0 answers only single inspections. */
+export async function lifetimeReader(source: LifetimeSource, root: string): Promise<LifetimeReader> {
+  if (source.lifetimeOf !== undefined || (await inspect(source, "znode", root)) === undefined)
+    return async (paths) => paths.map((path) => source.lifetimeOf?.(path) ?? {});
+  return async (paths) =>
+    (await source.getMany(paths.map((path) => childOf(path, INSPECTIONS.znode)))).map((reply) =>
+      reply.isOk ? lifetimeIn(inspectionIn<"znode">(reply)) : undefined,
+    );
+}
+
+function lifetimeIn({ mode, ttlMs }: Partial<ZnodeInspection> = {}): Lifetime {
+  if (mode === "persistent-ttl") return { mode: "ttl", ttlMs };
+  return mode === "container" ? { mode } : {};
+}
