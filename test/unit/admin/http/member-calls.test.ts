@@ -120,3 +120,11 @@ test.each([
     ]);
   },
 );
+
+test.each(["connections", "dump"])("a member identifies itself, to get all of %s", async (command) => {
+  const { calls, received } = await start();
+  const { token, response, result } = await received(calls.query(2, command, new URLSearchParams()));
+  expect(calls.confirm(token, 2)).toBe(true);
+  response.end("{}");
+  await result;
+});
