@@ -7,7 +7,7 @@ import { showTree } from "../../../src/cli/views/tree.ts";
 import { jsonLine } from "../../../src/cli/views/view-context.ts";
 import { ServerOffer } from "../../../src/client/bulk/server-offer.ts";
 import { op } from "../../../src/client/index.ts";
-import { Int64 } from "../../../src/protocol/int64.ts";
+import { LIST_MANY } from "../../../src/protocol/children-scan.ts";
 import { OpCode } from "../../../src/protocol/opcode.ts";
 import { viewContext } from "../../support/cli/command-contexts.ts";
 import {
@@ -146,11 +146,8 @@ test("tree --json prints branches of any depth", async () => {
   const children = (path: string) =>
     path === "/" ? ["a", "b"] : path.length < 6000 && path.startsWith("/a") ? ["a"] : [];
   const client = {
-    childrenPage: async (path: string) => ({
-      children: children(path),
-      cursor: undefined,
-      stat: { ephemeralOwner: Int64.ZERO },
-    }),
+    [LIST_MANY]: async (paths: readonly string[]) =>
+      paths.map((path) => ({ isOk: true, children: children(path) })),
   };
   const context = viewContext({ client, isJson: true });
   const text = jsonLine(await showTree("/", { levels: undefined, stat: false }, context));
