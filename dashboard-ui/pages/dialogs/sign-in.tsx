@@ -5,7 +5,7 @@ import { Dialog } from "../../components/dialog.tsx";
 import { Notice } from "../../components/states.tsx";
 import { call, failureOf, token } from "../../state/api.ts";
 import { route } from "../../state/route.ts";
-import { about, isSigningIn } from "../../state/visitor.ts";
+import { about, isSigningIn, mayWrite } from "../../state/visitor.ts";
 import { validatePath } from "../../values/paths.ts";
 import { closePause } from "../applications/pause-button.tsx";
 import { closeRepair } from "../applications/repair-dialog.tsx";
@@ -27,8 +27,8 @@ export function SignInDialog() {
   const hasSucceeded = useRef(false);
   const needsPassword = scheme.value !== "Certificate";
   const signIn = async () => {
-    const { page, path } = route.value;
-    const place = page === "tree" && validatePath(path) === undefined ? path : "/";
+    const { path } = route.value;
+    const place = validatePath(path) === undefined ? path : "/";
     const credentials = {
       scheme: scheme.value.toLowerCase(),
       user: user.value,
@@ -41,7 +41,8 @@ export function SignInDialog() {
   };
   const close = (): void => {
     isSigningIn.value = false;
-    if (hasSucceeded.current) return;
+    // Only a request that still waits for a sign-in is cancelled with it.
+    if (hasSucceeded.current || mayWrite.value) return;
     closeDialog();
     closeRepair();
     closePause();
@@ -49,6 +50,7 @@ export function SignInDialog() {
   const skipPassword = async (): Promise<void> => {
     try {
       token.value = (await call("signIn", { scheme: "none" })).token;
+      hasSucceeded.current = true;
       isSigningIn.value = false;
     } catch (error) {
       problem.value = failureOf(error).message;
