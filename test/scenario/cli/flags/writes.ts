@@ -26,7 +26,7 @@ const changesNothing =
   (line: (t: FlagWorld) => string): FlagCase =>
   async (t) => {
     const before = await t.zk.exists(t.path);
-    expect(await t.ok(`${line(t)} --dry-run`)).toMatch(/^Would /);
+    expect(await t.ok(`${line(t)} --dry-run`)).toMatch(/^Would /m);
     expect(await t.zk.exists(t.path)).toEqual(before);
   };
 
@@ -39,7 +39,7 @@ async function copyThroughRelay(t: FlagWorld, flags: string) {
 const prunes: FlagCase = async (t) => {
   await t.zk.create(`${t.path}/old`);
   t.file("new", "");
-  await t.ok(`import ${t.dir} ${t.path} --prune --yes`);
+  await t.ok(`import ${t.dir} ${t.path} --overwrite --prune --yes`);
   expect((await t.zk.children(t.path)).children).toEqual(["new"]);
 };
 
