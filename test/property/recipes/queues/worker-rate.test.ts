@@ -64,6 +64,37 @@ it.each([
   },
 );
 
+// A batch takes a round trip for its locks and one for its starts. Entries take a third to bring the index up to date,
+// and the removal of a batch shares the first round trip of the next.
+it.each([
+  { workers: 1, delayMs: 0, roundTripsMax: 160 },
+  { workers: 1, delayMs: 1, roundTripsMax: 120 },
+  { workers: 4, delayMs: 0, roundTripsMax: 80 },
+  { workers: 4, delayMs: 1, roundTripsMax: 95 },
+])(
+  "$workers workers with 16 slots start 800 short jobs in $roundTripsMax round trips (delay $delayMs)",
+  async ({ workers, delayMs, roundTripsMax }) => {
+    const server = new TappedServer(10);
+    const producer = server.connect("producer");
+    const actors = Array.from({ length: workers }, (_, at) => server.connect(`w${at}`));
+    const jobs = Array.from({ length: 800 }, (_, job) => job);
+    const started: number[] = [];
+    const script = async () => {
+      const queue = new producer.recipes.WorkerQueue<number>(producer.zk, P);
+      await Promise.all(jobs.map((job) => queue.put(job, { delayMs })));
+      const startMs = producer.nowMs;
+      await new Promise<void>((resolve) => {
+        const handler = (job: number) => started.push(job) === jobs.length && resolve();
+        for (const { recipes, zk } of actors)
+          new recipes.WorkerQueue<number>(zk, P).work(handler, { concurrency: 16 });
+      });
+      return (producer.nowMs - startMs) / 20;
+    };
+    expect(await runScript(server.clock, 400_000, script())).toBeLessThanOrEqual(roundTripsMax);
+    expect(workers === 1 ? started : started.toSorted((one, other) => one - other)).toEqual(jobs);
+  },
+);
+
 /** Adds jobs of 500 ms to a queue whose workers are idle. */
 async function feed(workers: number, concurrency: number, jobs: number, intervalMs: number) {
   const server = new TappedServer(ROUND_TRIP_MS / 2);
