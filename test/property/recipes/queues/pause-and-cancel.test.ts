@@ -154,19 +154,20 @@ scenario("a cancel whose reply is lost does not claim that the job has run", asy
   expect(await resultOf(open(a).cancel(id))).toBe("ConnectionError unknown");
 });
 
-scenario(
-  "a worker that may not remove its jobs keeps them, takes few more, and can be stopped",
-  async (a, b) => {
-    for (let job = 0; job < 20; job++) await open(b).put(job);
-    await b.zk.setAcl(`${P}/entries`, parseAcl("world:anyone:crwa"));
-    const started: unknown[] = [];
-    const worker = open(a).work((job) => started.push(job), { concurrency: 2 });
-    await b.sleep(60_000);
-    expect([started.length <= 4, a.reports.length]).toEqual([true, started.length]);
-    expect(await within(a, 3000, worker.stop())).toBe("ok");
-    open(b).work((job) => started.push(job));
-    await b.zk.setAcl(`${P}/entries`, parseAcl("world:anyone:cdrwa"));
-    await open(b).drained();
-    expect([started.length, new Set(started).size]).toEqual([20, 20]);
-  },
-);
+for (const concurrency of [1, 2, 4])
+  scenario(
+    `a worker with ${concurrency} slots that may not remove its jobs keeps them, takes few more, and stops`,
+    async (a, b) => {
+      for (let job = 0; job < 20; job++) await open(b).put(job);
+      await b.zk.setAcl(`${P}/entries`, parseAcl("world:anyone:crwa"));
+      const started: unknown[] = [];
+      const worker = open(a).work((job) => started.push(job), { concurrency });
+      await b.sleep(60_000);
+      expect([started.length <= 2 * concurrency, a.reports.length]).toEqual([true, started.length]);
+      expect(await within(a, 3000, worker.stop())).toBe("ok");
+      open(b).work((job) => started.push(job));
+      await b.zk.setAcl(`${P}/entries`, parseAcl("world:anyone:cdrwa"));
+      await open(b).drained();
+      expect([started.length, new Set(started).size]).toEqual([20, 20]);
+    },
+  );
