@@ -1,4 +1,7 @@
+import { join } from "node:path";
 import { describe, expect, test } from "vitest";
+import { removalsOf } from "../../../src/applications/queue-stalls.ts";
+import { Source } from "../../../src/applications/source.ts";
 import { parseAcl } from "../../../src/client/index.ts";
 import { WorkerQueue } from "../../../src/recipes/index.ts";
 import { PAUSES } from "../../support/cli/front-ends.ts";
@@ -73,4 +76,27 @@ test("apps shows the login that has paused a queue, and the time, in its text an
   expect(out).toContain(
     `\nmenagerie_app_queue_pause_timestamp_seconds{${labels},by="digest:bob"} ${seconds}\n`,
   );
+});
+
+test("a queue that is restored from its export keeps its pause and its keys, and gives no id twice", async () => {
+  const queue = new WorkerQueue(zk, newRoot());
+  await queue.pause({ identifier: "Ann" });
+  const put = (key: string) => queue.put(key, { key });
+  const ids = [await put("waiting"), await put("cancelled")];
+  await queue.cancel(ids[1]!);
+  const { paused } = await stateOf(queue.path);
+  const file = join(at.directory, "queue.json");
+  expect(await menagerie("export", queue.path, file)).toMatchObject({ code: 0 });
+  await zk.deleteAll(queue.path);
+  expect(await menagerie("import", file)).toMatchObject({ code: 0 });
+  expect([await put("waiting"), await put("cancelled")]).toEqual(ids);
+  expect(await stateOf(queue.path)).toMatchObject({ paused, waiting: 1 });
+  expect(ids).not.toContain(await put("new"));
+});
+
+test("keyed puts do not count as the progress of a queue", async () => {
+  const queue = new WorkerQueue(zk, newRoot());
+  await queue.cancel(await queue.put(1, { key: "a" }));
+  await queue.put(2, { key: "b" });
+  expect(removalsOf((await Source.of(zk).znode(`${queue.path}/entries`))!)).toBe(1);
 });

@@ -147,6 +147,16 @@ for (const consumer of ["worker", "consumer without attempts"])
     expect(outcomes.size).toBe(2);
   });
 
+scenario("a cancel spares a job that a consumer without attempts locks at the last moment", async (a, b) => {
+  const id = await open(a).put(1);
+  await a.zk.create(`${P}/taken`);
+  faultAt(a, [OpCode.multi], "stall", 1000);
+  const cancelled = open(a).cancel(id);
+  await b.sleep(500);
+  const item = await new b.recipes.LockingQueue(b.zk, P).take();
+  expect([await cancelled, await item.consume()]).toEqual([{ isCancelled: false, state: "running" }, true]);
+});
+
 scenario("a cancel whose reply is lost does not claim that the job has run", async (a) => {
   const id = await open(a).put(1);
   await a.zk.create(`${P}/taken`);
