@@ -226,11 +226,13 @@ describe("a tree of 300 children", () => {
       await ok(`apps discard ${path} --all --yes`);
       await has(ok(`apps ${path}`), "1 waiting");
     }),
-    "rule add, rule list, rule enforce, rule remove": withZnode(async (path) => {
+    "rule add, rule list, rule enforce, rule replace, rule remove": withZnode(async (path) => {
       const added = await ok(`rule add subtree ${path} write=ip:127.0.0.1 --report-only --json`);
       await has(ok("rule list"), path);
       const enforced = await ok(`rule enforce ${JSON.parse(added).id} --json`);
-      await ok(`rule remove ${JSON.parse(enforced).id}`);
+      const replaced = await ok(`rule replace ${JSON.parse(enforced).id} subtree ${path} block --json`);
+      expect(JSON.parse(replaced).rule).toContain(path);
+      await ok(`rule remove ${JSON.parse(replaced).id}`);
       expect(await ok("rule list")).not.toContain(path);
     }),
     "rule suggest": () => has(ok("rule suggest"), ROOT),
