@@ -82,6 +82,8 @@ export interface MemberFacts extends MemberStatus {
   readonly isDiscovered?: true;
   /** When it was read. */
   readonly time: number;
+  /** When its query was sent. A server that hangs after it has told its role makes this much earlier than `time`. */
+  readonly queryTime?: number | undefined;
   /** Undefined for Apache. */
   readonly ownProblems?: OwnProblems | undefined;
   /** Undefined for Apache. */
@@ -120,6 +122,8 @@ export interface EnsembleEvent {
   readonly kind: string;
   readonly level: "info" | "warn";
   readonly text: string;
+  /** Set if a clock that was ahead has dated it. It happened at `time` or earlier. */
+  readonly isTimeBound?: true | undefined;
   /** The role that the server has from this event on, if the event changes it. */
   readonly role?: MemberRole | undefined;
 }
@@ -177,6 +181,8 @@ export interface ConnectionSummary {
   readonly timeoutMs: number;
   /** The least time since its last request. Pings do not count. */
   readonly idleMs: number;
+  /** Set if the monitor did not see that request happen, so that the connection may have been idle for much longer. */
+  readonly isIdleBound?: true | undefined;
   readonly packets: number;
   /** Packets per second, including pings. Null until the connection has been read twice. */
   readonly requestsPerS: number | null;
