@@ -1,5 +1,13 @@
 /** The first command-line argument. */
-export type SuiteName = "headline" | "fleet" | "member" | "standalone" | "ensemble" | "bulk" | "proxy";
+export type SuiteName =
+  | "headline"
+  | "fleet"
+  | "member"
+  | "standalone"
+  | "ensemble"
+  | "bulk"
+  | "proxy"
+  | "features";
 
 /** The servers that can be measured. `baseline` is another build of Menagerie. */
 export type SubjectName = "apache" | "baseline" | "menagerie";
@@ -15,6 +23,8 @@ export const SIZES = {
   changes: [50, "ensemble: changes of our leader in each workload of the group leader; proxy: kills"],
   apacheChanges: [5, "ensemble, proxy: the same for Apache, whose servers restart slowly"],
   restarts: [20, "proxy: rolling restarts of our ensemble"],
+  scale: [1, "features: the factor of the usual sizes"],
+  seed: [1, "features: the seed of the generated trees"],
   flushDelay: [0, "ms to add to every flush"],
 } as const;
 

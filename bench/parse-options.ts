@@ -20,8 +20,12 @@ const QUICK = {
   changes: 1,
   apacheChanges: 1,
   restarts: 1,
+  scale: 0.1,
 };
-const HEADLINE_SIZES: Partial<Sizes> = { rounds: 3, sessions: 1000, kills: 3 };
+const OWN_SIZES: Partial<Record<SuiteName, Partial<Sizes>>> = {
+  headline: { rounds: 3, sessions: 1000, kills: 3 },
+  features: { rounds: 1 },
+};
 
 function positive(isInteger: boolean): (text: string) => number {
   return (text) => {
@@ -42,13 +46,8 @@ function commandOf(suite: SuiteName): Command {
     .addHelpText("after", `\nWorkloads of the suite ${suite}:\n${list}`);
   for (const name of SIZE_NAMES) {
     const [usual, help] = SIZES[name];
-    const parse = positive(!["seconds", "warmup", "flushDelay"].includes(name));
-    command.option(
-      `${flagOf(name)} <n>`,
-      help,
-      parse,
-      (suite === "headline" && HEADLINE_SIZES[name]) || usual,
-    );
+    const parse = positive(!["seconds", "warmup", "scale", "flushDelay"].includes(name));
+    command.option(`${flagOf(name)} <n>`, help, parse, OWN_SIZES[suite]?.[name] ?? usual);
   }
   return command
     .option("--quick", "one short round of everything, at small sizes")

@@ -2,13 +2,13 @@ import { formatTable } from "../src/tools/table.ts";
 import { median, medianRatio, pairRatios, ratio, spread } from "../test/support/figures/statistics.ts";
 import type { Metric } from "./metric.ts";
 
-/** `baseline` is another build of Menagerie. */
-const COLUMNS = ["apache", "baseline", "menagerie"] as const;
+/** `baseline` is another build of Menagerie, and `peer` takes Apache's place for a feature that Apache lacks. */
+const COLUMNS = ["apache", "peer", "baseline", "menagerie"] as const;
 export type Column = (typeof COLUMNS)[number];
 
 /** The figures of one metric, for each side that was measured and each round. */
 export interface MetricReport extends Metric, Partial<Record<Column, readonly number[]>> {
-  /** For each round, how many times better we are than Apache. */
+  /** For each round, how many times better we are than Apache or the peer. */
   readonly ratios?: readonly number[];
   readonly ratio?: number;
   /** The figure of each side over the samples of all its rounds. */
@@ -18,6 +18,7 @@ export interface MetricReport extends Metric, Partial<Record<Column, readonly nu
 export interface WorkloadReport extends Caveats {
   readonly name: string;
   readonly title: string;
+  readonly peer?: string;
   readonly metrics: readonly MetricReport[];
 }
 
@@ -70,7 +71,7 @@ export function metricReports(
       const overall = pooled[column]?.[i];
       if (Number.isFinite(overall)) report = { ...report, pooled: { ...report.pooled, [column]: overall } };
     }
-    return { ...report, ...comparison(report, "apache") };
+    return { ...report, ...comparison(report, report.peer ? "peer" : "apache") };
   });
 }
 
@@ -135,7 +136,7 @@ export function notesOf(workload: Caveats): string {
 function rowsOf(metric: MetricReport, first: Column): string[][] {
   const cellOf = (column: Column): string => sideCell(metric, column);
   const ratio = ratioCell(first === "baseline" ? comparison(metric, first) : metric);
-  const rows = [[`  ${labelOf(metric)}`, cellOf(first), cellOf("menagerie"), ratio]];
+  const rows = [[`  ${labelOf(metric)}`, cellOf(metric.peer ? "peer" : first), cellOf("menagerie"), ratio]];
   if (first === "apache" && metric.baseline)
     rows.push(["    baseline", cellOf("baseline"), "", ratioCell(comparison(metric, "baseline"))]);
   return rows;
@@ -147,7 +148,8 @@ const HEAD = ["", "Apache ZooKeeper", "Menagerie", "times better"];
 export function renderTable(report: BenchReport): string {
   const first =
     "baseline" in report.machine && !("apache zookeeper" in report.machine) ? "baseline" : "apache";
-  const head = first === "baseline" ? HEAD.with(1, first) : HEAD;
+  const hasPeers = report.workloads.some(({ peer }) => peer !== undefined);
+  const head = first === "baseline" ? HEAD.with(1, first) : hasPeers ? HEAD.with(1, "peer") : HEAD;
   const sections = report.workloads.map((workload) => ({
     workload,
     rows: workload.metrics.flatMap((metric) => rowsOf(metric, first)),
@@ -157,7 +159,7 @@ export function renderTable(report: BenchReport): string {
     rightAligned: [1, 2, 3],
   });
   const body = sections.flatMap(({ workload, rows }) => {
-    const notes = notesOf(workload);
+    const notes = [workload.peer && `peer: ${workload.peer}`, notesOf(workload)].filter(Boolean).join("; ");
     return [
       "",
       notes === "" ? workload.title : `${workload.title}  [${notes}]`,

@@ -9,6 +9,8 @@ export interface Measured extends Caveats {
   readonly metrics: readonly Metric[];
   readonly figures: Figures;
   readonly pooled?: Pooled;
+  /** What the column `peer` stands for. */
+  readonly peer?: string;
   /** Replaces the workload's title, to show the sizes that were used. */
   readonly title?: string;
 }

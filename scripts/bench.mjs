@@ -13,6 +13,8 @@ async function bundle() {
       main: "bench/main.ts",
       load: "bench/load/main.ts",
       "bare-server": "bench/member/bare-server.ts",
+      "feature-program": "bench/features/program.ts",
+      "usage-probe": "bench/features/usage-probe.ts",
       "garbage-probe": "bench/servers/garbage-probe.ts",
       "stall-probe": "bench/servers/stall-probe.ts",
     },

@@ -33,6 +33,13 @@ const LAYOUTS = {
     "lost or doubled writes": "Lost or duplicate writes",
     "missed events": "Missed events",
   }),
+  features: rowPerWorkload({
+    time: "Time (ms)",
+    "round trips": "Round trips",
+    CPU: "CPU (ms)",
+    "CPU at 10 N": "CPU at 10 N (ms)",
+    "peak RSS at 10 N": "Peak RSS at 10 N (MiB)",
+  }),
   fleet: rowPerMetric,
   member: rowPerMetric,
   proxy: rowPerMetric,
@@ -76,7 +83,7 @@ function runTable(results: readonly StoredResult[]): string {
 function sectionOf({ suite, name, metrics }: StoredResult): keyof typeof LAYOUTS {
   if (suite === "headline") return name === "failover" ? name : suite;
   if (metrics.some((metric) => metric.name === "disconnects")) return "disruptions";
-  return suite === "proxy" || suite === "fleet" || suite === "member" ? suite : "others";
+  return suite === "standalone" || suite === "ensemble" || suite === "bulk" ? "others" : suite;
 }
 
 /** Renders the pages of measurements and the README from the stored results, keyed by path. */

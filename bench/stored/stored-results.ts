@@ -15,9 +15,9 @@ export interface StoredResult extends WorkloadReport {
   readonly machine: BenchReport["machine"];
 }
 
-/** Whether Apache was measured too. The memory of the proxy has no counterpart. */
+/** Whether Apache or a peer was measured too. The memory of the proxy has no counterpart. */
 export const isCompared = ({ metrics }: StoredResult): boolean =>
-  metrics.some(({ apache }) => apache !== undefined);
+  metrics.some(({ apache, peer }) => (apache ?? peer) !== undefined);
 
 /** Keeps the first result for each workload that still exists, in the order of the tables. */
 function inOrder(results: readonly StoredResult[]): StoredResult[] {

@@ -19,14 +19,20 @@ function figure(metric: MetricReport | undefined, side: Column): string {
 }
 
 function bothSides(metric: MetricReport | undefined): string {
-  return [figure(metric, "menagerie"), figure(metric, "apache")].filter((each) => each !== "").join(" vs ");
+  return [figure(metric, "menagerie"), figure(metric, "apache") || figure(metric, "peer")]
+    .filter((each) => each !== "")
+    .join(" vs ");
 }
 
 /** Formats the ratio of the two figures that a table shows, with the range of the rounds. */
 export function ratioOf(metric: MetricReport | undefined): string {
   if (metric?.ratios === undefined) return "";
   // The figures are not rounded first, which could move the ratio out of its range.
-  const overall = ratio(figureOf(metric, "menagerie"), figureOf(metric, "apache"), metric.better);
+  const overall = ratio(
+    figureOf(metric, "menagerie"),
+    figureOf(metric, metric.peer ? "peer" : "apache"),
+    metric.better,
+  );
   // The ratio of two percentiles of all requests can lie beyond that of every round.
   return cell(metric.ratios.length > 1 ? [...metric.ratios, overall] : metric.ratios, overall);
 }
@@ -43,6 +49,7 @@ export function rowPerWorkload(headings: Record<string, string>): ReportLayout {
     return [
       {
         Workload: capitalised(result.title),
+        "Peer or floor": result.peer ?? "",
         [first![0]]: bothSides(first![1]),
         Ratio: ratioOf(first![1]),
         ...Object.fromEntries(others.map(([heading, metric]) => [heading, bothSides(metric)])),

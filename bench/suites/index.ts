@@ -1,3 +1,4 @@
+import { FEATURE_WORKLOADS } from "../features/workloads.ts";
 import { FIRST_MINUTE } from "../fleet/first-minute.ts";
 import { MEMORY_LIMIT } from "../fleet/memory-limit.ts";
 import { RECONNECTING_WORKLOADS } from "../fleet/reconnecting.ts";
@@ -29,6 +30,7 @@ export const SUITES = {
   ensemble: ENSEMBLE_WORKLOADS,
   bulk: BULK_WORKLOADS,
   proxy: PROXY_WORKLOADS,
+  features: FEATURE_WORKLOADS,
 } satisfies Record<SuiteName, readonly Workload[]>;
 
 export const SUITE_NAMES = Object.keys(SUITES) as SuiteName[];
