@@ -305,7 +305,11 @@ describe("export, import and diff", () => {
     await call(["export", "/t", file]);
     await zk.set("/t/a", "new");
     const keeps = "1 kept (kept: they exist with other data; -f overwrites them)";
-    expect((await call(["import", file])).out[0]).toContain(keeps);
+    expect(await call(["import", file])).toMatchObject({
+      exitCode: 1,
+      err: [expect.stringContaining("or -k")],
+    });
+    expect((await call(["import", file, "-k"])).out[0]).toContain(keeps);
     expect((await call(["import", file, "-f", "-n"])).out[0]).toMatch(
       /^Would import to \/t: 0 created, 1 updated/,
     );
