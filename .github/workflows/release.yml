@@ -125,7 +125,10 @@ jobs:
         run: |
           image="$REGISTRY/${GITHUB_REPOSITORY,,}:${GITHUB_REF_NAME#v}"
           skopeo login "$REGISTRY" --username "$GITHUB_ACTOR" --password-stdin <<< "$TOKEN"
-          if ! commit=$(skopeo inspect --format '{{index .Labels "org.opencontainers.image.revision"}}' "docker://$image"); then
+          if ! commit=$(skopeo inspect --format '{{index .Labels "org.opencontainers.image.revision"}}' "docker://$image" 2> error.txt); then
+            cat error.txt
+            # Any other failure, such as an outage, does not show that the image is missing.
+            grep --quiet --extended-regexp '(manifest|name) unknown' error.txt
             buildah manifest create images
             for archive in image-amd64.tar image-arm64.tar; do buildah manifest add images "oci-archive:$archive"; done
             buildah manifest push --all images "docker://$image"
@@ -140,7 +143,11 @@ jobs:
           version="${GITHUB_REF_NAME#v}"
           charts="oci://$REGISTRY/${GITHUB_REPOSITORY_OWNER,,}/charts"
           helm registry login "$REGISTRY" --username "$GITHUB_ACTOR" --password-stdin <<< "$TOKEN"
-          helm show chart "$charts/menagerie" --version "$version" || helm push "chart/menagerie-$version.tgz" "$charts"
+          if ! helm show chart "$charts/menagerie" --version "$version" 2> error.txt; then
+            cat error.txt
+            grep --quiet --extended-regexp 'not found|name unknown' error.txt
+            helm push "chart/menagerie-$version.tgz" "$charts"
+          fi
       - name: Publish both packages
         run: |
           version="${GITHUB_REF_NAME#v}"
@@ -148,8 +155,11 @@ jobs:
             name=$(tar -xzOf "$tarball" package/package.json | node --print 'JSON.parse(fs.readFileSync(0)).name')
             if [ "$(npm view "$name@$version" version)" = "$version" ]; then
               echo "::notice::$name $version is already published"
-            else
-              npm publish "$tarball" --provenance --access public
+            elif ! npm publish "$tarball" --provenance --access public 2> error.txt; then
+              cat error.txt
+              # npm shows a version only after it has scanned it, but it rejects a second upload at once.
+              grep --quiet --extended-regexp 'publish over (the )?previously (published|staged) version' error.txt
+              echo "::notice::$name $version is already published, but not yet visible"
             fi
           done
       - name: Create the GitHub release
