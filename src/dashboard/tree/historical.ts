@@ -1,12 +1,14 @@
 import { sendHistoryQuery } from "../../client/feed/send-history-query.ts";
 import type { Client } from "../../client/index.ts";
-import type { ChangeLine } from "../../protocol/history.ts";
+import type { ChangeLine, RangeLine } from "../../protocol/history.ts";
 import { LIMITS } from "../limits.ts";
 import type { Responses, Stop } from "../shared/api.ts";
 
 const STOPS_MAX = 1000;
 const VERSIONS_MAX = 100;
 const DELETED_MAX = 20;
+/** How many changes of a znode and its children are searched for deletions. */
+const SEARCHED_MAX = 10_000;
 const PREVIEW_BYTES = 120;
 const COMPARED_BYTES = 64 * 1024;
 const COMPARED_CHANGES_MAX = 20;
@@ -50,13 +52,24 @@ export async function readVersions(client: Client, path: string, to: string): Pr
 /** The persistent children that the newest changes have deleted and not created again, newest first. */
 export async function readDeletedChildren(client: Client, path: string): Promise<Responses["deleted"]> {
   const deletions = new Map<string, ChangeLine>();
-  const query = { queryType: "changes", path, depth: 1, last: STOPS_MAX, dataBytesMax: 0 } as const;
+  const query = { queryType: "changes", path, depth: 1, last: SEARCHED_MAX, dataBytesMax: 0 } as const;
+  let searched = 0;
+  let range: RangeLine | undefined;
   for await (const line of sendHistoryQuery(client, query)) {
+    if (line.type === "range") range = line;
+    if (line.type === "change") searched++;
     if (line.type !== "change" || line.path === path) continue;
     deletions.delete(line.path);
     if (line.kind === "delete" && line.before?.mode !== "ephemeral") deletions.set(line.path, line);
   }
-  return [...deletions.values()].slice(-DELETED_MAX).reverse();
+  const all = [...deletions.values()].reverse();
+  const next = all[DELETED_MAX];
+  const since = next
+    ? { from: next.zxid, fromTime: next.time }
+    : searched >= SEARCHED_MAX
+      ? range
+      : undefined;
+  return { deletions: all.slice(0, DELETED_MAX), since };
 }
 
 /** A subtree just after the txn `at`. With `after`, also the first changes between that zxid and `at`. */

@@ -259,7 +259,7 @@ test("the dashboard lists the deleted children that are still gone", async () =>
   const root = await newTree(3);
   for (const name of ["b0", "b1", "b2"]) await anyone.deleteAll(`${root}/${name}`);
   await zk.create(`${root}/b1`);
-  expect((await at.dashboard.call("deleted", { path: root })).map(({ path }) => path)).toEqual([
+  expect((await at.dashboard.call("deleted", { path: root })).deletions.map(({ path }) => path)).toEqual([
     `${root}/b2`,
     `${root}/b0`,
   ]);

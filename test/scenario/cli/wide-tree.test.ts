@@ -384,7 +384,7 @@ describe("a tree of 300 children", () => {
       const copy = { path, scope: "subtree" };
       await pieces("copy", { ...(await seen(ROOT)), destination: path, mode: "copy", run: "write" });
       await pieces("delete", { ...(await seen(path)), ...copy });
-      expect((await page.call("deleted", { path: "/" }))[0]).toMatchObject({ path });
+      expect((await page.call("deleted", { path: "/" })).deletions[0]).toMatchObject({ path });
       const { asOf } = (await page.pieces("restoreChoices", { path }))[0]!;
       const { from, to, fingerprint } = (await page.pieces("restorePlan", { ...copy, asOf }))[0]!;
       await pieces("restore", { ...copy, asOf, from, to, fingerprint });

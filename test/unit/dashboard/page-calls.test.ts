@@ -259,7 +259,7 @@ describe("children", () => {
     const path = await world.plant(...numbered(22));
     const paths = numbered(22).map((name) => path + name);
     await Promise.all(paths.map((each) => world.zk.delete(each)));
-    expect((await CALLS.deleted(callWith({ path }))).map((line) => line.path)).toEqual(
+    expect((await CALLS.deleted(callWith({ path }))).deletions.map((line) => line.path)).toEqual(
       paths.slice(2).reverse(),
     );
   });
