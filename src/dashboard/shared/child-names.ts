@@ -10,6 +10,11 @@ export function decodedName(name: string): string {
   }
 }
 
+/** A path with each of its names decoded. */
+export function decodedPath(path: string): string {
+  return path.includes("%") ? path.split("/").map(decodedName).join("/") : path;
+}
+
 /** Sorts names as `ls` does, except that sequential ones come last and in the order of their numbers. */
 export function inDisplayOrder(names: readonly string[]): string[] {
   const plain: string[] = [];

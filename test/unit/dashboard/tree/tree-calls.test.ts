@@ -85,6 +85,17 @@ test("a search finds each znode once, and looks at the whole path only for a sla
   expect(await found("needle", "data")).toEqual([`${root}/Needle`, `${root}/Needle/a`]);
 });
 
+test.each(["10.0.0.7:20880", "订单", "dubbo://10", "dubbo%3A"])(
+  "a search for %s finds an encoded name",
+  async (text) => {
+    const name = `/${encodeURIComponent("dubbo://10.0.0.7:20880/com.shop.Orders?name=订单")}`;
+    const root = await world.plant(name);
+    expect((await collect(search(world.zk, text, "names"))).flatMap((step) => step.found)).toContain(
+      root + name,
+    );
+  },
+);
+
 test("a quota is found and excludes others across several levels", async () => {
   const root = await world.plant("/a", "/a/b", "/a/b/c", "/a/b/c/d");
   const limits = { count: -1, bytes: -1, countHardLimit: -1, byteHardLimit: 0 };
@@ -122,10 +133,35 @@ describe("history", () => {
       await world.zk.delete(`${root}/${name}`);
     for (const name of ["twice", "back"]) await world.zk.create(`${root}/${name}`);
     await world.zk.delete(`${root}/twice`);
-    expect((await readDeletedChildren(world.zk, root)).map(({ path }) => path)).toEqual([
+    expect((await readDeletedChildren(world.zk, root)).deletions.map(({ path }) => path)).toEqual([
       `${root}/twice`,
       `${root}/once`,
     ]);
+  });
+
+  test("lists a deletion behind a busy sibling's writes, and then says how far the list reaches", async () => {
+    const root = await world.plant("/settings", "/beat");
+    await world.zk.delete(`${root}/settings`);
+    const beat = () => world.zk.multi(numbered(1100).map(() => op.set(`${root}/beat`, "")));
+    await beat();
+    expect(await readDeletedChildren(world.zk, root)).toMatchObject({
+      deletions: [{ path: `${root}/settings` }],
+      since: undefined,
+    });
+    for (let round = 0; round < 9; round++) await beat();
+    expect(await readDeletedChildren(world.zk, root)).toMatchObject({
+      deletions: [],
+      since: { fromTime: expect.any(String) },
+    });
+  });
+
+  test("says where a full list of deleted children ends", async () => {
+    const root = await world.plant(...numbered(21));
+    await world.zk.delete(`${root}/n0`);
+    const first = world.zk.lastZxid;
+    for (const path of numbered(21).slice(1)) await world.zk.delete(root + path);
+    const { deletions, since } = await readDeletedChildren(world.zk, root);
+    expect([deletions.length, Number(since?.from)]).toEqual([20, first]);
   });
 
   test.each([LIMITS.rowsMax - 1, LIMITS.rowsMax])(
