@@ -97,6 +97,14 @@ export interface CounterNote {
   readonly counter: number;
 }
 
+/** Says that an undo plan covers only a part of its operation. */
+export interface PartNote {
+  readonly type: "note";
+  readonly text: string;
+  /** The subtree for which the same query plans the whole operation. */
+  readonly operationPath: string;
+}
+
 /** The zxids that a result covers. `fromTime` is absent if that txn is not in the log. */
 export interface RangeLine {
   readonly type: "range";
@@ -111,6 +119,7 @@ export type HistoryLine =
   | StepLine
   | RangeLine
   | CounterNote
+  | PartNote
   | ({ readonly type: "znode"; readonly path: string } & HistoricalZnodeJson)
   | ({ readonly type: "difference" } & BeforeAndAfter)
   /** A znode that the caller may not read. Its subtree is left out. */
@@ -138,3 +147,7 @@ export class HistoryError extends Error {
 
 /** The reason of a conflict that the client resolves by restoring the parent too. */
 export const PARENT_GONE = "its parent is gone";
+
+/** The reason why an undo keeps what an operation has created, such as the copies of a move. */
+export const MAY_BE_ONLY_COPY =
+  "it may be the only copy of a znode that the operation has deleted, and that this plan does not restore";

@@ -18,6 +18,8 @@ export interface UndoPlan {
   readonly counters: ReadonlyMap<string, number>;
   readonly schedule: Schedule;
   readonly range: RangeLine | undefined;
+  /** Set if the plan covers only a part of its operation: the subtree that has all of it. */
+  readonly operationPath?: string | undefined;
 }
 
 export interface UndoOptions {
@@ -48,17 +50,21 @@ export async function planUndo(
   client: Client | undefined,
   lines: AsyncIterable<HistoryLine>,
   onLine: (line: HistoryLine) => void,
+  isOperation = false,
 ): Promise<UndoPlan> {
   const steps = [] as StepLine[];
   const counters = new Map<string, number>();
   const counts = { create: 0, delete: 0, setData: 0, setACL: 0, conflict: 0, skipped: 0, hidden: 0 };
   let range: RangeLine | undefined;
-  for await (const line of client ? checkParents(lines, client) : lines) {
+  let operationPath: string | undefined;
+  for await (const line of client ? checkParents(lines, client, isOperation) : lines) {
     if (line.type === "step") steps.push(line);
     const kind = line.type === "step" ? line.op : line.type;
     if (kind in counts) counts[kind as keyof typeof counts]++;
     if (line.type === "range") range = line;
-    if ("counter" in line) counters.set(line.path, line.counter);
+    if ("operationPath" in line) operationPath = line.operationPath;
+    // Several picked deletions may each have removed the znode, with another counter.
+    if ("counter" in line) counters.set(line.path, Math.max(line.counter, counters.get(line.path) ?? 0));
     else onLine(line);
   }
   const created = new Set(steps.filter(({ op }) => op === "create").map(({ path }) => path));
@@ -71,7 +77,7 @@ export async function planUndo(
     },
     IN_FLIGHT_MAX,
   );
-  return { steps, counts, counters, schedule: scheduleUndo(steps, counters), range };
+  return { steps, counts, counters, schedule: scheduleUndo(steps, counters), range, operationPath };
 }
 
 /** Makes the checks of {@link applyUndo}, and changes no znode. `rejection` is the code with which it would fail. */

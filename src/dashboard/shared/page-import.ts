@@ -51,6 +51,10 @@ export async function writeFromPage(
   }
 }
 
+/** How to revert the writes of an operation whose zxids are unknown. */
+export const REVERT_IN_HISTORY =
+  'To revert it, select one of its changes in History, and press "Undo this change".';
+
 /** Says how far an action came, and how to finish or revert it. */
 export function incompleteText(
   error: IncompleteError,

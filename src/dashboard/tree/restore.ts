@@ -9,10 +9,11 @@ import { StalePlanError } from "../../actions/undo/undo-writer.ts";
 import { widenedZnodes, wideningText } from "../../actions/undo/widened-znodes.ts";
 import { sendHistoryQuery } from "../../client/feed/send-history-query.ts";
 import type { Client } from "../../client/index.ts";
-import type { StepLine } from "../../protocol/history.ts";
+import { HistoryError, type HistoryLine, type StepLine } from "../../protocol/history.ts";
 import { CallRejectedError, failureOf } from "../failure.ts";
 import { LIMITS } from "../limits.ts";
 import { EXAMPLES_MAX, type Omission, type Pieces, type RestorePreview } from "../shared/api.ts";
+import { REVERT_IN_HISTORY } from "../shared/page-import.ts";
 import { chosenDeletion, type Picks } from "./restore-choices.ts";
 import { withProgress } from "./with-progress.ts";
 import { tooLarge } from "./writes.ts";
@@ -42,7 +43,7 @@ export async function* previewRestore(
     throw new CallRejectedError("BADARGUMENTS", "A restore needs one of from, zxid and asOf.");
   const reverted =
     zxid === undefined ? { from: deletion?.from ?? from!, to: deletion?.to ?? "now" } : { zxid };
-  const { plan, preview } = await planRestore(client, target, reverted, deletion);
+  const { plan, preview } = await planWhole(client, target, reverted, deletion);
   const { warnings } = await dryRunUndo(client, plan, new AbortController().signal);
   yield {
     ...preview,
@@ -67,7 +68,7 @@ export async function* restore(
 ): AsyncIterable<Pieces["restore"]> {
   const { from, to, zxid } = request;
   const deletion = await chosenDeletion(client, request);
-  const { plan, preview } = await planRestore(
+  const { root, plan, preview } = await planWhole(
     client,
     request,
     zxid === undefined ? { from, to } : { zxid },
@@ -82,7 +83,7 @@ export async function* restore(
     throw new CallRejectedError("CONFLICT", `${preview.widening}. Nothing was restored.`);
   let failedRaises: readonly Raise[] = [];
   const progress = withProgress(0, async (onProgress, signal) => {
-    ({ failedRaises } = await applyUndo(client, request.path, plan, { signal, onProgress }));
+    ({ failedRaises } = await applyUndo(client, root, plan, { signal, onProgress }));
   });
   try {
     for await (const applied of progress) yield { applied, warnings: [] };
@@ -94,7 +95,8 @@ export async function* restore(
         : failureOf(error.cause);
     if (failure === undefined) throw error.cause;
     const made = `${error.progress.applied} of ${plan.steps.length} changes are confirmed. Repeat the restore to finish it.`;
-    throw new CallRejectedError(failure.code, `${failure.message} ${made}`);
+    const revert = error.progress.hasWritten ? ` ${REVERT_IN_HISTORY}` : "";
+    throw new CallRejectedError(failure.code, `${failure.message} ${made}${revert}`);
   }
   const warnings = failedRaises
     .slice(0, EXAMPLES_MAX)
@@ -105,12 +107,40 @@ export async function* restore(
   yield { applied: plan.steps.length, warnings };
 }
 
+interface Planned {
+  /** The subtree that the plan covers. */
+  readonly root: string;
+  readonly plan: UndoPlan;
+  readonly preview: RestorePreview;
+}
+
+/** Plans the whole of an operation, even if it reaches beyond the path that the visitor is looking at. */
+async function planWhole(
+  client: Client,
+  target: Target,
+  reverted: Reverted,
+  choice: UndoChoice | undefined,
+): Promise<Planned> {
+  const part = await planRestore(client, target, reverted, choice);
+  const path = part.plan.operationPath;
+  if (path === undefined) return part;
+  try {
+    const whole = await planRestore(client, { path, scope: "subtree" }, reverted);
+    const note = `The operation has also changed znodes outside ${target.path}, and the plan includes them`;
+    return { ...whole, preview: { ...whole.preview, notes: [note, ...whole.preview.notes] } };
+  } catch (error) {
+    // A visitor who may not read the wider subtree gets the part, whose notes say what it leaves.
+    if (error instanceof HistoryError && error.code === "NOAUTH") return part;
+    throw error;
+  }
+}
+
 async function planRestore(
   client: Client,
   { path, scope }: Target,
   reverted: Reverted,
   choice: UndoChoice = { notes: [] },
-): Promise<{ plan: UndoPlan; preview: RestorePreview }> {
+): Promise<Planned> {
   const omissions: Omission[] = [];
   const notes: string[] = [];
   const hash = createHash("sha256");
@@ -127,7 +157,7 @@ async function planRestore(
     },
     choice,
   );
-  const plan = await planUndo(client, lines, (line) => {
+  const onLine = (line: HistoryLine): void => {
     if (line.type === "step") {
       size++;
       bytes += line.path.length + bytesOf(line);
@@ -137,9 +167,12 @@ async function planRestore(
     } else if (line.type === "note") notes.push(line.text);
     if (size > LIMITS.subtreeZnodesMax || bytes > LIMITS.subtreeBytesMax)
       throw tooLarge(path, "menagerie undo");
-  });
-  const steps = plan.steps
-    .toSorted((a, b) => Number(b.op === "delete") - Number(a.op === "delete"))
+  };
+  const plan = await planUndo(client, lines, onLine, "zxid" in reverted);
+  const deletes = plan.steps.filter(({ op }) => op === "delete");
+  const others = plan.steps.filter(({ op }) => op !== "delete");
+  // Deletes come first, but leave room for the other half of a move.
+  const steps = [...deletes.slice(0, Math.max(EXAMPLES_MAX / 2, EXAMPLES_MAX - others.length)), ...others]
     .slice(0, EXAMPLES_MAX)
     .map((step) =>
       scope === "znode" && bytesOf(step) <= COMPARED_BYTES ? step : { op: step.op, path: step.path },
@@ -150,7 +183,11 @@ async function planRestore(
   const widening = widened.length > 0 ? wideningText(widened) : undefined;
   const range = { from: plan.range!.from, fromTime: plan.range!.fromTime ?? null, to: plan.range!.to };
   const summary = { counts: { ...plan.counts, counter: plan.counters.size }, steps, omissions, notes };
-  return { plan, preview: { ...range, fingerprint: hash.digest("base64url"), ...summary, widening } };
+  return {
+    root: path,
+    plan,
+    preview: { ...range, fingerprint: hash.digest("base64url"), ...summary, widening },
+  };
 }
 
 function bytesOf({ before, after }: StepLine): number {

@@ -15,12 +15,19 @@ export interface Focus {
   visits(path: string): boolean;
   /** The changed paths whose undo would also revert the write of another client. */
   readonly shared: ReadonlySet<string>;
+  /** The znodes that the operation has deleted, also outside the scope. */
+  readonly removed?: ReadonlySet<string> | undefined;
   readonly held: Held;
 }
 
 /** The focus for the part of a scope that an operation has changed. */
 export function focusOnOperation(scope: Scope, changed: Changed, shared: ReadonlySet<string>): Focus {
-  return { ...withQuotaUsage(scope, focusOn(scope, changed)), isOperation: true, shared };
+  return {
+    ...withQuotaUsage(scope, focusOn(scope, changed)),
+    isOperation: true,
+    shared,
+    removed: changed.removed,
+  };
 }
 
 /** The usage of a quota is in no txn, so it is only known if the whole tree is held. */

@@ -1,3 +1,4 @@
+import { markedCounter } from "../../protocol/counter-marker.ts";
 import { OpCode } from "../../protocol/opcode.ts";
 import { MARKER_CHECKS, MARKER_INTERVAL_MS, type OperationMarker } from "../../protocol/operation-marker.ts";
 import { parentOf } from "../../protocol/path.ts";
@@ -6,7 +7,7 @@ import { ZXID_ZERO, type Zxid, zxidText } from "../../protocol/zxid.ts";
 import type { LogRecord } from "../../storage/log/log-format.ts";
 import { timeOf } from "../../storage/log/log-format.ts";
 import { HistoryUnavailableError } from "../history-errors.ts";
-import { isInScope } from "../history-types.ts";
+import { isInScope, type Scope } from "../history-types.ts";
 import type { Segment } from "../index/log-index.ts";
 import { txnIn } from "../index/read-records.ts";
 import type { Archive } from "../replay/archive.ts";
@@ -38,6 +39,14 @@ export interface Changed {
   readonly areSubtrees: boolean;
   /** True if it has only set their data. */
   readonly isDataOnly?: boolean;
+  /** Those that it has deleted, and has not created too. It is absent for a recursive delete. */
+  readonly removed?: ReadonlySet<string>;
+}
+
+/** The smallest subtree that has a scope and all changes of an operation. Undefined if the scope has them all. */
+export function widerPathOf({ paths }: Changed, scope: Scope): string | undefined {
+  const outside = [...paths].filter((path) => !isInScope(scope, path) && markedCounter(path) === undefined);
+  return outside.length === 0 ? undefined : commonAncestor([scope.path, ...outside]);
 }
 
 /** Whether a path is one of them. */
@@ -48,6 +57,20 @@ export function isChangedBy({ paths, areSubtrees }: Changed, path: string): bool
   for (let at: string | undefined = path; at !== undefined; at = parentOf(at)) if (paths.has(at)) return true;
   return false;
 }
+
+interface PathChange {
+  readonly path: string;
+  /** 1 for a create, -1 for a delete, and otherwise 0. */
+  readonly growth: number;
+}
+
+const GROWTH: Readonly<Record<number, number>> = {
+  [OpCode.create]: 1,
+  [OpCode.create2]: 1,
+  [OpCode.createContainer]: 1,
+  [OpCode.createTTL]: 1,
+  [OpCode.delete]: -1,
+};
 
 interface Txn {
   readonly zxid: Zxid;
@@ -64,31 +87,50 @@ export async function operationOf(archive: Archive, zxid: Zxid, isSingle: boolea
   if (record === undefined) throw new HistoryUnavailableError(`The log has no txn ${zxidText(zxid)}`);
   const { body } = txnOf(record);
   const paths = listedPaths(body);
+  const changes = new ChangedPaths();
+  changes.add(changesOf(body));
   const single = {
     first: zxid,
     last: zxid,
     txns: 1,
-    changed: paths && { paths: new Set(paths), areSubtrees: false, isDataOnly: setsOnlyData(body) },
+    changed: paths && { ...changes.result(), paths: new Set(paths), isDataOnly: setsOnlyData(body) },
   };
   if (isSingle || pathsOf(body).length === 0) return single;
   const operation = (await markedOperation(archive, record)) ?? (await recursiveDelete(archive, record));
   return operation !== undefined && operation.txns > 1 ? operation : single;
 }
 
+/** Collects the paths that some txns have changed. The txns may come in any order. */
+class ChangedPaths {
+  /** How many more creates than deletes each path has had. */
+  readonly #balances = new Map<string, number>();
+
+  get size(): number {
+    return this.#balances.size;
+  }
+
+  add(changes: readonly PathChange[]): void {
+    for (const { path, growth } of changes)
+      this.#balances.set(path, (this.#balances.get(path) ?? 0) + growth);
+  }
+
+  result(): Changed {
+    const paths = [...this.#balances.keys()];
+    const removed = paths.filter((path) => this.#balances.get(path)! < 0);
+    return { paths: new Set(paths), areSubtrees: false, removed: new Set(removed) };
+  }
+}
+
 async function markedOperation(archive: Archive, record: LogRecord): Promise<LoggedOperation | undefined> {
   const { zxid, timeMs } = txnOf(record);
-  const found = {
-    first: zxid,
-    last: zxid,
-    txns: 0,
-    changed: { paths: new Set<string>(), areSubtrees: false },
-  };
-  const add = (zxid: Zxid, paths: readonly string[]): void => {
-    if (paths.length === 0) return;
+  const found = { first: zxid, last: zxid, txns: 0 };
+  const paths = new ChangedPaths();
+  const add = (zxid: Zxid, changes: readonly PathChange[]): void => {
+    if (changes.length === 0) return;
     found.first = Math.min(found.first, zxid) as Zxid;
     found.last = Math.max(found.last, zxid) as Zxid;
     found.txns++;
-    if (found.changed.paths.size <= PATHS_MAX) for (const path of paths) found.changed.paths.add(path);
+    if (paths.size <= PATHS_MAX) paths.add(changes);
   };
   let state: "unmarked" | "progress" | "begin" = (await isContinued(archive, record))
     ? "progress"
@@ -101,17 +143,17 @@ async function markedOperation(archive: Archive, record: LogRecord): Promise<Log
     state = marker ?? state;
     if (marker !== undefined) markedMs ??= txn.timeMs;
     if (state === "begin") break;
-    add(txn.zxid, pathsOf(txn.body));
+    add(txn.zxid, changesOf(txn.body));
   }
   if (state === "unmarked") return undefined;
-  add(zxid, pathsOf(txnOf(record).body));
+  add(zxid, changesOf(txnOf(record).body));
   // The end marker may have been lost, so txns long after a marker belong to the operation only if another follows.
-  const late: [Zxid, string[]][] = [];
+  const late: [Zxid, PathChange[]][] = [];
   for await (const txn of sessionTxns(archive, record, 1, pauseMs)) {
     const marker = markerOf(txn.body);
     const sinceMs = txn.timeMs - (markedMs ?? timeMs);
     if (marker === "begin" || (marker === undefined && sinceMs > MARKED_PAUSE_MS + PAUSE_MS)) break;
-    late.push([txn.zxid, pathsOf(txn.body)]);
+    late.push([txn.zxid, changesOf(txn.body)]);
     if (marker !== undefined || sinceMs <= PAUSE_MS) for (const each of late.splice(0)) add(...each);
     if (marker === "end") break;
     if (marker === "progress") markedMs = txn.timeMs;
@@ -121,7 +163,7 @@ async function markedOperation(archive: Archive, record: LogRecord): Promise<Log
     throw new HistoryUnavailableError(
       `${part} whose beginning is not in the log. Undo a range, or only that txn`,
     );
-  if (found.changed.paths.size <= PATHS_MAX) return found;
+  if (paths.size <= PATHS_MAX) return { ...found, changed: paths.result() };
   throw new HistoryUnavailableError(
     `${part} on more than ${PATHS_MAX} znodes. Undo its subtree from ${zxidText((found.first - 1) as Zxid)} to ${zxidText(found.last)}`,
   );
@@ -256,10 +298,15 @@ export function listedPaths(body: TxnBody): string[] | undefined {
 
 /** The paths that a txn changes at its client's request. */
 function pathsOf(body: TxnBody): string[] {
+  return changesOf(body).map(({ path }) => path);
+}
+
+function changesOf(body: TxnBody): PathChange[] {
   // A failed multi is logged with the operations before the one that failed.
   if (body.type === OpCode.multi)
-    return body.txns.some(({ type }) => type === OpCode.error) ? [] : body.txns.flatMap(pathsOf);
-  return "path" in body && body.type !== OpCode.check && body.path !== null ? [body.path] : [];
+    return body.txns.some(({ type }) => type === OpCode.error) ? [] : body.txns.flatMap(changesOf);
+  if (!("path" in body) || body.type === OpCode.check || body.path === null) return [];
+  return [{ path: body.path, growth: GROWTH[body.type] ?? 0 }];
 }
 
 export function setsOnlyData(body: TxnBody): boolean {

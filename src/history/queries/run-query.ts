@@ -1,5 +1,11 @@
 import { deniedByRule, type ReadPolicy } from "../../core/access/read-policy.ts";
-import { HistoryError, type HistoryLine, type HistoryQuery } from "../../protocol/history.ts";
+import {
+  HistoryError,
+  type HistoryLine,
+  type HistoryQuery,
+  MAY_BE_ONLY_COPY,
+  PARENT_GONE,
+} from "../../protocol/history.ts";
 import { CONFIG_PATH } from "../../protocol/path.ts";
 import { epochOf, ZXID_ZERO, type Zxid, zxidText } from "../../protocol/zxid.ts";
 import type { FindActor } from "../actor-journal.ts";
@@ -15,7 +21,7 @@ import { ChangeList } from "./changes.ts";
 import { checkQuery } from "./check-query.ts";
 import { type Focus, focusOnOperation } from "./focus.ts";
 import { HistoricalAccess } from "./historical-access.ts";
-import { changedByOthers, operationOf } from "./operation.ts";
+import { changedByOthers, operationOf, widerPathOf } from "./operation.ts";
 import { CHANGED_PATHS_MAX, focusOnDifferences, focusOnUndo } from "./period.ts";
 import type { QueryContext } from "./query-context.ts";
 import { QueryTurns } from "./query-turns.ts";
@@ -64,19 +70,23 @@ export async function* runQuery(provided: HistoryQuery, options: QueryOptions): 
   const scope: Scope = { path, depth: depth < 0 ? Infinity : depth };
   let { from, to } = await rangeOf(query, scope, archive, nowMs, notes);
   let focus: Focus | undefined;
-  const planNotes: string[] = [];
+  const planNotes: HistoryLine[] = [];
   if (query.zxid !== undefined) {
     const operation = await operationOf(archive, to, query.extent === "txn");
     const { first, last, txns, changed } = operation;
-    if (txns > 1)
-      planNotes.push(
-        `${zxidText(to)} is one of ${txns} txns of one operation, from ${zxidText(first)} to ${zxidText(last)}. The plan reverts them together`,
-      );
+    const operationPath = changed && widerPathOf(changed, scope);
+    if (operationPath !== undefined) {
+      const text = `The plan reverts only a part of the operation. To revert all of it, undo ${zxidText(to)} for the subtree ${operationPath}`;
+      planNotes.push({ type: "note", text, operationPath });
+    } else if (txns > 1) {
+      const text = `${zxidText(to)} is one of ${txns} txns of one operation, from ${zxidText(first)} to ${zxidText(last)}. The plan reverts them together`;
+      planNotes.push({ type: "note", text });
+    }
     from = (first - 1) as Zxid;
     to = last;
     const shared = await changedByOthers(archive, operation);
     if (changed?.areSubtrees && [...shared].some((each) => isInScope(scope, each)))
-      planNotes.push(SHARED_NOTE);
+      planNotes.push({ type: "note", text: SHARED_NOTE });
     focus = changed && focusOnOperation(scope, changed, changed.areSubtrees ? new Set() : shared);
   }
   const access = await HistoricalAccess.of(viewer, archive, scope, Math.min(from, to) as Zxid);
@@ -109,14 +119,16 @@ export async function* runQuery(provided: HistoryQuery, options: QueryOptions): 
 /** The notes describe an operation, so they are only for a viewer who may read a part of it. */
 async function* withNotes(
   plan: AsyncIterable<HistoryLine>,
-  notes: readonly string[],
+  notes: readonly HistoryLine[],
 ): AsyncGenerator<HistoryLine> {
-  let hasStep = false;
+  let seesPart = false;
   for await (const line of plan) {
-    hasStep ||= line.type === "step";
+    seesPart ||=
+      line.type === "step" ||
+      (line.type === "conflict" && [MAY_BE_ONLY_COPY, PARENT_GONE].includes(line.reason));
     yield line;
   }
-  if (hasStep) for (const text of notes) yield { type: "note", text };
+  if (seesPart) yield* notes;
 }
 
 const SHARED_NOTE =

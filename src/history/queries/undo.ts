@@ -3,7 +3,7 @@ import { maskAcl } from "../../core/auth/acl.ts";
 import { exposes, writableByAdmins } from "../../protocol/acl-exposure.ts";
 import { counterOf, trailingSequence } from "../../protocol/counter-marker.ts";
 import type { HistoryLine, StepLine } from "../../protocol/history.ts";
-import { PARENT_GONE } from "../../protocol/history.ts";
+import { MAY_BE_ONLY_COPY, PARENT_GONE } from "../../protocol/history.ts";
 import { CONFIG_PATH, childOf, parentOf } from "../../protocol/path.ts";
 import type { ACL } from "../../protocol/records/data.ts";
 import { isRulePath } from "../../protocol/rules.ts";
@@ -41,6 +41,8 @@ interface Case {
 /**
  * Plans the operations that revert the changes after `from` up to `to`. Parents are created before their children and
  * deleted after them. A step whose result would reveal data or a name to a new reader is a conflict.
+ * If a znode that the operation has deleted does not return, every deletion is a conflict too. Otherwise the data of a
+ * move would end up at neither path.
  */
 export async function* undoLines(context: QueryContext, from: Zxid, to: Zxid): AsyncGenerator<HistoryLine> {
   if (context.focus?.isOperation && context.focus.isEmpty) {
@@ -51,6 +53,7 @@ export async function* undoLines(context: QueryContext, from: Zxid, to: Zxid): A
   const deletions: Case[] = [];
   const postponed: Case[] = [];
   const ancestors: Case[] = [];
+  const missing = new Set(context.focus?.removed);
   for await (const { path, znodes, isHidden } of walkZxids(context, [from, to, context.archive.present])) {
     const parentPath = parentOf(path);
     while (ancestors.length > 0 && ancestors.at(-1)!.path !== parentPath) ancestors.pop();
@@ -61,24 +64,29 @@ export async function* undoLines(context: QueryContext, from: Zxid, to: Zxid): A
     const isOwn = context.focus?.isChanged(path) ?? true;
     const needsUndo = isOwn && isTouched(was, became) && !isAlike(was, became) && !isAlike(was, now);
     each.isPostponed ||= needsUndo && wouldOpen(each) && now!.stat.numChildren > 0;
+    let lines: HistoryLine[] = [];
     if (isHidden)
-      yield needsUndo || context.focus?.isOperation
-        ? conflict(path, "you may not read it")
-        : { type: "hidden", path };
-    else if (!needsUndo) yield* await plan.counters(each);
-    else if (isRedactionPath(path)) yield skipped(path, "a redaction cannot be undone");
-    else if (isRulePath(path)) yield skipped(path, "rules are changed with `menagerie rule`");
-    else if (context.focus?.shared.has(path)) yield conflict(path, SHARED);
+      lines = [
+        needsUndo || context.focus?.isOperation
+          ? conflict(path, "you may not read it")
+          : { type: "hidden", path },
+      ];
+    else if (!needsUndo) lines = await plan.counters(each);
+    else if (isRedactionPath(path)) lines = [skipped(path, "a redaction cannot be undone")];
+    else if (isRulePath(path)) lines = [skipped(path, "rules are changed with `menagerie rule`")];
+    else if (context.focus?.shared.has(path)) lines = [conflict(path, SHARED)];
     else if (was === undefined) deletions.push(each);
     else if (each.isPostponed) postponed.push(each);
-    else yield* await plan.restore(each, was);
+    else lines = await plan.restore(each, was);
+    if (lines[0]?.type !== "conflict") missing.delete(path);
+    yield* lines;
     if (deletions.length + postponed.length > POSTPONED_MAX) {
       throw new InvalidQueryError(
         `This undo would delete or reopen more than ${POSTPONED_MAX} znodes. Undo smaller subtrees`,
       );
     }
   }
-  for (const each of deletions.reverse()) yield plan.remove(each, each.now!);
+  for (const each of deletions.reverse()) yield plan.remove(each, each.now!, missing.size > 0);
   for (const each of postponed) yield* await plan.restore(each, each.was!);
 }
 
@@ -143,10 +151,11 @@ class UndoPlan {
   }
 
   /** Deletes a znode that did not exist. Children must come before their parents. */
-  remove(each: Case, now: HistoricalZnode): HistoryLine {
+  remove(each: Case, now: HistoricalZnode, mayBeOnlyCopy: boolean): HistoryLine {
     const { path, became, parent } = each;
     if (now.mode === "ephemeral") return skipped(path, EPHEMERAL);
     if (isTouched(became, now)) return changedSince(each);
+    if (mayBeOnlyCopy) return conflict(path, MAY_BE_ONLY_COPY);
     if (now.stat.numChildren > each.childrenRemoved)
       return conflict(path, "it has children that this undo does not delete");
     if (parent !== undefined) parent.childrenRemoved++;

@@ -112,6 +112,86 @@ describe.each(rowsOf(UNDOS))("an undo through the %s", (name, undo) => {
   });
 });
 
+describe("the undo of a move", () => {
+  /** Moves 11 znodes from below one parent to a sibling of that parent. */
+  async function moved() {
+    const root = await newTree(2);
+    const [source, destination] = [`${root}/b0/sub`, `${root}/moved`];
+    await menagerie("move", `${root}/b1`, source);
+    await menagerie("move", source, destination);
+    const sizes = async () => [await size(source), await size(destination)];
+    return { root, source, destination, sizes, zxid: (await zxidsOf(destination)).at(-1)! };
+  }
+
+  test.each(["source", "destination"] as const)(
+    "in the dashboard is whole, from the page of its %s",
+    async (end) => {
+      const move = await moved();
+      const zxid = (await zxidsOf(move[end])).at(-1)!;
+      const [preview] = await at.dashboard.pieces("restorePlan", { path: move[end], scope: "subtree", zxid });
+      expect(new Set(preview!.steps.map(({ op }) => op))).toEqual(new Set(["create", "delete"]));
+      expect(await UNDOS.dashboard!(at, move[end], { zxid })).toBeUndefined();
+      expect(await move.sizes()).toEqual([11, 0]);
+    },
+  );
+
+  test.each(["menagerie", "shell"] as const)(
+    "through the %s is refused for the destination alone, with a command that reverts it all",
+    async (frontEnd) => {
+      const { destination, zxid, sizes } = await moved();
+      const { code, err } = await at[frontEnd]("undo", zxid, destination, "--yes", "--partial");
+      expect([code, await sizes()]).toEqual([1, [0, 11]]);
+      const command = /whole operation, run: (?:menagerie )?(undo \S+ \S+)/.exec(err)![1]!;
+      expect([(await at[frontEnd](...command.split(" "), "--yes")).code, await sizes()]).toEqual([
+        0,
+        [11, 0],
+      ]);
+    },
+  );
+
+  test("in the dashboard keeps the copies if the visitor may not read the wider subtree", async () => {
+    const { root, destination: path, zxid } = await moved();
+    await protect(root, "cd");
+    const [preview] = await at.dashboard.pieces("restorePlan", { path, scope: "subtree", zxid });
+    expect([preview!.steps, preview!.notes]).toEqual([[], [expect.stringContaining("only a part")]]);
+  });
+
+  test("for the source alone says what it leaves", async () => {
+    const { root, source, zxid, sizes } = await moved();
+    const { out, err } = await menagerie("undo", zxid, source, "--yes");
+    expect(err).toContain(
+      `only a part of the operation. To revert all of it, undo ${zxid} for the subtree ${root}.`,
+    );
+    expect(err).not.toContain("together");
+    expect([out, await sizes()]).toEqual([expect.stringContaining("Left out: the rest"), [11, 11]]);
+  });
+
+  test("has no deletion in the HTTP API's plan for the destination, and names the wider path", async () => {
+    const { root, destination, zxid } = await moved();
+    const plan = await (await at.get(`/v1/history/undo?path=${destination}&zxid=${zxid}`)).text();
+    expect(plan).toContain(`"operationPath":"${root}"`);
+    expect(plan).not.toContain('"type":"step"');
+  });
+
+  test.each<[string, (parent: string) => Promise<unknown>]>([
+    ["is gone", (parent) => anyone.deleteAll(parent)],
+    ["denies creates", (parent) => protect(parent, "r")],
+  ])("keeps the copies despite --partial if the source's parent %s", async (_case, obstruct) => {
+    const { root, zxid, sizes } = await moved();
+    await obstruct(`${root}/b0`);
+    const { code, out } = await menagerie("undo", zxid, "--yes", "--partial");
+    expect([code, await sizes()]).toEqual([1, [0, 11]]);
+    expect(out).toContain("it may be the only copy");
+  });
+
+  test("that a client has made in one txn keeps the copy too", async () => {
+    const root = await newTree(1);
+    await anyone.multi([op.create(`${root}/new`), op.delete(`${root}/b0/n0`)]);
+    const { code } = await menagerie("undo", zxidText(anyone.lastZxid), `${root}/new`, "--yes");
+    expect([code, await size(`${root}/new`)]).toEqual([1, 1]);
+  });
+});
+
 describe("an undo from the files, to an ACL that does not let you read,", () => {
   let onDisk: FrontEnds;
   let zk: Client;

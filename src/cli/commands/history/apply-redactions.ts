@@ -1,19 +1,26 @@
 import type { Client } from "../../../client/client.ts";
 import { markerOf, REDACTIONS_PATH } from "../../../core/access/redactions.ts";
-import type { HistoryLine } from "../../../protocol/history.ts";
+import { type HistoryLine, MAY_BE_ONLY_COPY } from "../../../protocol/history.ts";
 import { childOf, parentOf } from "../../../protocol/path.ts";
 
 /**
  * Turns each step of an undo that would write a redacted value into a conflict. A plan that was made from files knows
  * no redactions, so the server that applies it is queried.
+ * @param isOperation whether the plan reverts one operation. That may be a move, so its deletes need all its creates.
  */
 export async function* applyRedactions(
   lines: AsyncIterable<HistoryLine>,
   client: Client,
+  isOperation = false,
 ): AsyncIterable<HistoryLine> {
   const markers = await markersOn(client);
   const leftOut = new Set<string>();
+  let keepsCopies = false;
   for await (const line of lines) {
+    if (keepsCopies && line.type === "step" && line.op === "delete") {
+      yield { type: "conflict", path: line.path, reason: MAY_BE_ONLY_COPY };
+      continue;
+    }
     if (line.type !== "step" || line.op === "delete") {
       yield line;
       continue;
@@ -25,6 +32,7 @@ export async function* applyRedactions(
     if (!isRedacted && !isBelowAny(path, leftOut)) yield line;
     else if (!leftOut.has(path)) {
       leftOut.add(path);
+      keepsCopies ||= isOperation && line.op === "create";
       yield { type: "conflict", path, reason: isRedacted ? REDACTED : BELOW_REDACTED };
     }
   }

@@ -8,7 +8,7 @@ import { UndoWriter } from "../../../../src/actions/undo/undo-writer.ts";
 import { applyRedactions } from "../../../../src/cli/commands/history/apply-redactions.ts";
 import { AuthorNames } from "../../../../src/cli/commands/history/author-names.ts";
 import { markerOf } from "../../../../src/core/access/redactions.ts";
-import type { HistoryLine, StepLine } from "../../../../src/protocol/history.ts";
+import { type HistoryLine, MAY_BE_ONLY_COPY, type StepLine } from "../../../../src/protocol/history.ts";
 import { nameOf } from "../../../../src/protocol/path.ts";
 import { historicalContext } from "../../../support/cli/command-contexts.ts";
 import {
@@ -120,6 +120,19 @@ test.each([
     expect(sync).toHaveBeenCalled();
   },
 );
+
+test("the undo of a move keeps the copy of an original that has been redacted", async () => {
+  const client = {
+    sync: vi.fn(),
+    exists: async () => ({ mzxid: 6 }),
+    children: async () => ({ children: [nameOf(markerOf("/source"))] }),
+  };
+  const lines = linesOf(step("create", "/source"), step("delete", "/copy"));
+  expect(await verdicts(applyRedactions(lines, idleClient(client), true))).toEqual([
+    "its old value has been redacted",
+    MAY_BE_ONLY_COPY,
+  ]);
+});
 
 test("authors are named after their present and former registrations", async () => {
   const root = await world.plant("/brokers", "/brokers/ids", "/config");

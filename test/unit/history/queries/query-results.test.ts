@@ -185,7 +185,7 @@ describe("an undo", () => {
   test("covers a scope below the root of its operation", async () => {
     expect(await undo([...planted("/a", "/a/b"), A], { zxid: "3", path: "/a/b" })).toMatchObject([
       { op: "create", path: "/a/b" },
-      note("one of 2 txns"),
+      { ...note("only a part of the operation"), operationPath: "/a" },
     ]);
   });
 
