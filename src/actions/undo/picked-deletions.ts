@@ -1,6 +1,8 @@
 // Plans the undo of the deletions that a person has picked, as one plan.
+
 import type { HistoryLine, StepLine } from "../../protocol/history.ts";
 import { parentOf, pathAndAncestors } from "../../protocol/path.ts";
+import { listed } from "../action-error.ts";
 import { type Deletion, zxidBefore } from "./deletions.ts";
 import type { SendQuery } from "./last-deletion.ts";
 import { findDeletes, type UndoChoice } from "./session-deletion.ts";
@@ -11,7 +13,7 @@ type PathLine = Extract<HistoryLine, { type: "step" | "conflict" | "skipped" }>;
 
 /**
  * Restores each znode as `--deleted-by` does, with any missing parents. If several of the deletions have removed the
- * same path, the oldest one decides.
+ * same path, the newest one decides.
  */
 export function pickedDeletions(
   sendQuery: SendQuery,
@@ -35,8 +37,8 @@ export function pickedDeletions(
   async function* plan(): AsyncIterable<HistoryLine> {
     const byPath = new Map<string, PathLine>();
     const others = new Map<string, HistoryLine>();
-    for (const group of groups.values()) {
-      /** The znodes that an older deletion restores with another ACL, which may not protect this one's names. */
+    for (const group of [...groups.values()].reverse()) {
+      /** The znodes that a newer deletion restores with another ACL, which may not protect this one's names. */
       const differing = new Set<string | undefined>();
       for await (const line of planOf(sendQuery, root, group, to)) {
         if (line.type !== "step" && line.type !== "conflict" && line.type !== "skipped") {
@@ -44,9 +46,9 @@ export function pickedDeletions(
           continue;
         }
         const { path } = line;
-        const older = byPath.get(path);
-        if (older !== undefined && older.type !== "skipped") {
-          if (line.type === "step" && (older.type !== "step" || aclOf(older) !== aclOf(line)))
+        const newer = byPath.get(path);
+        if (newer !== undefined) {
+          if (line.type === "step" && (newer.type !== "step" || aclOf(newer) !== aclOf(line)))
             differing.add(path);
         } else if (line.type === "step" && differing.has(parentOf(path))) {
           differing.add(path);
@@ -63,7 +65,16 @@ export function pickedDeletions(
     yield* others.values();
     yield { type: "range", from, fromTime: deletions[0]!.first.time, to };
   }
-  return { from, to, notes: [], plan };
+  return { from, to, notes: notesAboutRepeats(deletions), plan };
+}
+
+function notesAboutRepeats(deletions: readonly Deletion[]): string[] {
+  const seen = new Set<string>();
+  const repeated = new Set<string>();
+  for (const { paths } of deletions)
+    for (const path of paths.keys()) (seen.has(path) ? repeated : seen).add(path);
+  if (repeated.size === 0) return [];
+  return [`Several of these deletions have removed ${listed([...repeated])}. Only the last value returns`];
 }
 
 async function* planOf(

@@ -109,6 +109,19 @@ describe("two deletions, half an hour apart", () => {
   });
 });
 
+test("a znode of two picked deletions returns with its last value, and its parent with the higher counter", async () => {
+  await zk.multi([op.create("/r"), op.create("/r/k", { data: "OLD" }), op.create("/r/m")]);
+  for (let job = 0; job < 5; job++) await zk.create("/r/lock-", { mode: "ephemeral-sequential" });
+  await run("delete -R /r");
+  await zk.multi([op.create("/r"), op.create("/r/k", { data: "NEW" })]);
+  await run("delete -R /r");
+  const { code, err } = await run("undo /r", ["1 2", "y"]);
+  expect([code, await namesIn("/r"), (await zk.getText("/r/k")).value]).toEqual([0, "k m", "NEW"]);
+  expect(err).toContain("Several of these deletions have removed /r/k, /r. Only the last value returns");
+  const { path } = await zk.create("/r/lock-", { mode: "ephemeral-sequential" });
+  expect(Number(path.slice(-10))).toBeGreaterThanOrEqual(7);
+});
+
 test.each(["/mail", "/mail/entries"])(
   "a second undo of %s after --partial does not run finished jobs again",
   async (path) => {
