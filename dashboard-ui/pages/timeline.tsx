@@ -3,6 +3,7 @@ import type { EnsembleEvent, MemberRole, Overview, RoleSpan } from "../../src/mo
 import { Badge, Card, type Tone } from "../components/layout.tsx";
 import { Empty } from "../components/states.tsx";
 import { DASH, dateAndTime, duration, timeOfDay } from "../values/format.ts";
+import { lastElection } from "../values/last-election.ts";
 import { visible } from "../values/visible.ts";
 import { splitVotes } from "../values/votes.ts";
 
@@ -50,8 +51,7 @@ export function Timeline({ overview }: { overview: Overview }) {
         />
       </Card>
     );
-  // A server that starts also looks for a leader, but that is no warning.
-  const election = events.find(({ kind, level }) => kind === "election" && level === "warn");
+  const election = lastElection(events);
   const toggle = (
     <button type="button" onClick={() => (showsAll.value = !showsAll.value)}>
       {showsAll.value ? "Show latest" : `Show all ${events.length}`}
@@ -61,8 +61,9 @@ export function Timeline({ overview }: { overview: Overview }) {
     <Card title="Timeline" actions={events.length > FIRST_EVENTS && toggle}>
       {election && (
         <p class="last-election">
-          <strong>Last election</strong> {duration(now - election.time)} ago, reported by {election.member}.{" "}
-          {textOf(election)}
+          <strong>Last election</strong> {election.won.isTimeBound && "at least "}
+          {duration(now - election.won.time)} ago, won by {election.won.member}.{" "}
+          {election.cause && textOf(election.cause)}
         </p>
       )}
       <RoleBars overview={overview} />
@@ -70,6 +71,7 @@ export function Timeline({ overview }: { overview: Overview }) {
         {events.slice(0, showsAll.value ? undefined : FIRST_EVENTS).map((event, index) => (
           <li key={index}>
             <span class="muted" title={dateAndTime(event.time)}>
+              {event.isTimeBound && "≤ "}
               {now - event.time < DAY_MS / 2 ? timeOfDay(event.time) : `${duration(now - event.time)} ago`}
             </span>
             <strong>{event.member}</strong>

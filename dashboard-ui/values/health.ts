@@ -1,4 +1,5 @@
 import type { Overview } from "../../src/monitor/types.ts";
+import { plural } from "./format.ts";
 
 /** The state of the ensemble in a word or two, and the worst problem if there is one. */
 export interface Health {
@@ -15,7 +16,7 @@ export function healthOf(overview: Overview | undefined, isStale: boolean): Heal
     return {
       tone: worst.level,
       label: worst.status ?? (worst.level === "bad" ? "Critical" : "Degraded"),
-      problem: worst.title + (others.length > 0 ? `, and ${others.length} more` : ""),
+      problem: worst.title + (others.length > 0 ? `, and ${plural(others.length, "more finding")}` : ""),
     };
   const isKnown = overview?.members.every(({ role }) => role !== "unknown");
   return isKnown ? { tone: "good", label: "Healthy" } : { tone: "info", label: "Checking" };

@@ -23,3 +23,8 @@ export function escapeControls(json: string): string {
 export function oneLineJson(value: unknown): string {
   return escapeControls(JSON.stringify(value));
 }
+
+/** Such as "a, b and c". */
+export function listed(items: readonly string[]): string {
+  return items.length < 2 ? items.join("") : `${items.slice(0, -1).join(", ")} and ${items.at(-1)}`;
+}

@@ -4,6 +4,7 @@ import { sleep } from "../base/real-time.ts";
 import { examineServers } from "./health/examine-servers.ts";
 import { FactWindow } from "./health/fact-window.ts";
 import { headlinesOf } from "./health/headlines.ts";
+import { isSupersededLeader } from "./health/leader-changes.ts";
 import { isBehind, isLearnerOf, isServing, reportedRoleOf } from "./health-rules.ts";
 import type { Member } from "./member.ts";
 import { MemberMonitor } from "./member-monitor.ts";
@@ -63,8 +64,12 @@ export class EnsembleMonitor {
     const refresh = Promise.all(windows.map((window) => window.refresh()));
     await (waitsForAll ? refresh : briefly(this.#time, refresh));
     const time = this.#time.wallMs();
+    const readings = windows.map((window) => window.facts());
+    const silent = readings.map((each) =>
+      isSupersededLeader(each, readings, time) ? silentStatus(each) : undefined,
+    );
     const members = this.#comparedWithLeader(
-      monitors.map(({ status }) => status),
+      monitors.map(({ status }, at) => silent[at] ?? status),
       time,
     ).map((member, at, all) => ({
       ...member,
@@ -73,7 +78,8 @@ export class EnsembleMonitor {
     }));
     const events = monitors.flatMap((monitor) => monitor.events.toReversed()).sort((a, b) => b.time - a.time);
     const facts = windows.map((window, at) => ({
-      ...window.facts(),
+      ...readings[at]!,
+      ...silent[at],
       reportedRole: window.monitor.member.isPeer ? members[at]!.reportedRole : undefined,
     }));
     const { findings, gaps } = examineServers(facts);
@@ -150,6 +156,12 @@ export class EnsembleMonitor {
       };
     });
   }
+}
+
+/** What the query that is still waiting will report when it times out. */
+function silentStatus({ name, address, serverId }: MemberStatus): MemberStatus {
+  const problem = "it has not responded since another server became the leader";
+  return { name, address, serverId, role: "unreachable", problem, hasTimedOut: true, numbers: {} };
 }
 
 function briefly(time: MonitorTime, work: Promise<unknown>): Promise<unknown> {

@@ -15,7 +15,8 @@ import type { Member } from "./member.ts";
 import { type MonitorTime, REAL_TIME } from "./monitor-time.ts";
 import { inferredEvents, reachabilityEvents, type StatusReading, sampleBetween } from "./observations.ts";
 import { type Reading, readByCommands, readByFourLetterWords, shownNumbers } from "./read-status.ts";
-import { type RoleChange, roleAfter } from "./role-spans.ts";
+import type { RoleChange } from "./role-spans.ts";
+import { ServerRecords } from "./server-records.ts";
 import type { EnsembleEvent, MemberFacts, MemberSamples, MemberStatus, Sample } from "./types.ts";
 
 const FRESH_MS = 1000;
@@ -48,6 +49,9 @@ export class MemberMonitor {
   #metrics: Reading["numbers"] = {};
   #own: OwnFacts = {};
   #last: StatusReading | undefined;
+  #queryTime = 0;
+  /** The status in its last response. */
+  #lastSeen: MemberStatus | undefined;
   #lastSampled: StatusReading | undefined;
   #adminFailedAt = Number.NEGATIVE_INFINITY;
   #isSampled = false;
@@ -55,7 +59,9 @@ export class MemberMonitor {
   #servedEpoch: number | undefined;
   #samples: Sample[] = [];
   #events: EnsembleEvent[] = [];
-  #seenEvents = new Set<string>();
+  readonly #records = new ServerRecords();
+  /** The events that stand in for a timeline that could not be read. */
+  readonly #inferred = new WeakSet<EnsembleEvent>();
   #roleChanges: RoleChange[] = [];
   readonly #time: MonitorTime;
 
@@ -96,11 +102,13 @@ export class MemberMonitor {
     const last = fresh(this.#last, this.#time);
     if (last === undefined) return { ...this.status, time: this.#time.wallMs() };
     const slowSync = this.#events.findLast(
-      ({ kind, time }) => kind === "slow_disk" && Math.abs(time - last.time) < 60_000,
+      ({ kind, time, isTimeBound }) =>
+        kind === "slow_disk" && !isTimeBound && Math.abs(time - last.time) < 60_000,
     );
     return {
       ...last.status,
       time: last.time,
+      queryTime: this.#queryTime,
       numbers: this.#metrics,
       ownProblems: this.#own.ownProblems,
       trust: this.#own.trust,
@@ -108,6 +116,11 @@ export class MemberMonitor {
       slowSync: slowSync?.text,
       ...(this.member.isDiscovered && { isDiscovered: true }),
     };
+  }
+
+  /** By how much the member's clock is ahead of the monitor's. Its events and samples are already corrected. */
+  get clockAheadMs(): number {
+    return this.#records.aheadMs;
   }
 
   get events(): readonly EnsembleEvent[] {
@@ -138,42 +151,57 @@ export class MemberMonitor {
   }
 
   async #read(): Promise<void> {
+    const queryTime = this.#time.wallMs();
     const reading = await this.#reading();
     const isOurs = this.#hasAdmin && reading.version?.includes("menagerie") === true;
-    const known = this.#events.length;
-    const disks = isOurs
+    this.#forgetFuture();
+    const copied = isOurs
       ? await this.#copyOwnRecords(reading.role === "standalone").catch(ignoreFailure)
       : undefined;
-    if (disks === undefined) this.#own = await this.#ownFactsByWord(reading).catch(() => ({}));
+    if (copied === undefined) {
+      this.#own = await this.#ownFactsByWord(reading).catch(() => ({}));
+      this.#records.measure(this.#own.clockOffset);
+    }
     this.#metrics = reading.numbers;
-    this.#forgetFuture(isOurs);
     const before = fresh(this.#last, this.#time);
-    const status = withDigestRecovery(this.#statusOf(reading, disks ?? []), before?.status);
+    const status = withDigestRecovery(this.#statusOf(reading, copied?.disks ?? []), before?.status);
     const now = { time: this.#time.wallMs(), status };
-    this.#recordRoles(now, this.#events.slice(known), disks !== undefined);
+    // A server that hangs has been unreachable since the query, and its successor may have led since then.
+    const roleTime = status.hasTimedOut ? queryTime : now.time;
+    this.#recordRoles({ time: roleTime, status }, copied?.events ?? [], copied !== undefined);
     this.#last = now;
+    this.#queryTime = queryTime;
     if (before !== undefined) {
-      const observedEvents = [
-        ...reachabilityEvents(before, now),
-        ...(disks ? [] : inferredEvents(before, now)),
-      ];
+      const source = { time: now.time, member: this.member.name };
+      const inferred = [...(copied ? [] : inferredEvents(before, now, this.#lastSeen))].map((event) => ({
+        ...event,
+        ...source,
+      }));
+      for (const event of inferred) this.#inferred.add(event);
       this.#events.push(
-        ...observedEvents.map((event) => ({ ...event, time: now.time, member: this.member.name })),
+        ...[...reachabilityEvents(before, now)].map((event) => ({ ...event, ...source })),
+        ...inferred,
       );
     }
+    if (status.role !== "unreachable") this.#lastSeen = status;
     if (reading.zxid !== undefined) this.#isSampled = !isOurs;
     if (reading.zxid !== undefined && this.#isSampled) await this.#sample(now);
     this.#events = this.#events.slice(-EVENTS_MAX);
     this.#samples = this.#samples.filter(({ time }) => time > now.time - HOUR_MS);
   }
 
-  /** After a clock has been set back, what it has dated ahead would count as the newest sample or role for that long. */
-  #forgetFuture(hasOwnRecords: boolean): void {
-    const { clockOffset } = this.#own;
-    if (hasOwnRecords && clockOffset === undefined) return;
-    const latestMs = this.#time.wallMs() + Math.max(0, clockOffset?.maxMs ?? 0);
-    this.#samples = this.#samples.filter(({ time }) => time <= latestMs);
-    this.#roleChanges = this.#roleChanges.filter(({ time }) => time <= latestMs);
+  /**
+   * After the monitor's clock has been set back, what it has dated ahead would count as the newest for that long. The
+   * server's own records are copied again.
+   */
+  #forgetFuture(): void {
+    const nowMs = this.#time.wallMs();
+    const isPast = ({ time }: { readonly time: number }): boolean => time <= nowMs;
+    if (!this.#samples.every(isPast)) this.#records.forgetSamples();
+    this.#records.forgetEventsAfter(nowMs);
+    this.#samples = this.#samples.filter(isPast);
+    this.#events = this.#events.filter(isPast);
+    this.#roleChanges = this.#roleChanges.filter(isPast);
   }
 
   async #ownFactsByWord(reading: Reading): Promise<OwnFacts> {
@@ -231,15 +259,15 @@ export class MemberMonitor {
     const [disk] = disks.toSorted(
       (a, b) => availableBytes(a) / a.total_bytes - availableBytes(b) / b.total_bytes,
     );
-    const pauses = this.loadSamples(this.#time.wallMs() - 5 * 60_000).samples.flatMap(
-      (sample) => sample.pause_max_ms ?? [],
-    );
+    const start = this.#events.findLast(({ kind, role }) => kind === "start" && role !== undefined);
+    // The samples outlive a restart, but a pause of the previous process says nothing about this one.
+    const pausesAfterMs = Math.max(this.#time.wallMs() - 5 * 60_000, (start?.time ?? 0) - 1);
+    const pauses = this.loadSamples(pausesAfterMs).samples.flatMap((sample) => sample.pause_max_ms ?? []);
     return {
       ...reading,
       numbers: shownNumbers(reading.numbers),
       name,
       address,
-      previousRole: fresh(this.#last, this.#time)?.status.role,
       load:
         reading.zxid === undefined
           ? undefined
@@ -258,38 +286,37 @@ export class MemberMonitor {
     };
   }
 
-  /** Copies what is new in the timeline and the load samples of a Menagerie server. */
-  async #copyOwnRecords(isStandalone: boolean): Promise<readonly DiskSpace[]> {
-    const after = this.#isSampled ? 0 : (this.#samples.at(-1)?.time ?? 0);
+  /** Copies what is new in the timeline and the load samples of a Menagerie server. Resolves with the new events. */
+  async #copyOwnRecords(
+    isStandalone: boolean,
+  ): Promise<{ events: EnsembleEvent[]; disks: readonly DiskSpace[] }> {
+    const records = this.#records;
+    if (this.#isSampled) records.forgetSamples();
+    const isFromStart = records.lastSampleMs === 0;
     const sentMs = this.#time.wallMs();
-    const [{ events, disks, problems, trust, time: serverMs }, { samples }] = await Promise.all([
+    const [{ events: timeline, disks, problems, trust, time: serverMs }, response] = await Promise.all([
       queryCommand<TimelineResponse>(this.member, "timeline"),
-      queryCommand<{ samples: Sample[] }>(this.member, `load_samples?after=${after}`),
+      queryCommand<{ samples: Sample[] }>(this.member, `load_samples?after=${records.lastSampleMs}`),
     ]);
-    const served = events.findLast(({ kind }) => kind === "serving");
-    // Ids start again at each start of the server, so an id alone does not identify an event.
-    const keyOf = ({ id, time }: TimelineEvent): string => `${id} ${time}`;
-    for (const event of events.filter((each) => !this.#seenEvents.has(keyOf(each)))) {
-      const { time, kind, level, text } = event;
-      this.#events.push({
-        time,
-        kind,
-        level,
-        text,
-        member: this.member.name,
-        role: roleAfter(event, isStandalone),
-      });
-    }
-    this.#own = {
-      ownProblems: problems,
-      trust,
-      clockOffset: offsetOf(serverMs, sentMs, this.#time.wallMs()),
-    };
-    this.#servedEpoch = served?.epoch;
-    this.#seenEvents = new Set(events.map(keyOf));
+    const nowMs = this.#time.wallMs();
+    this.#own = { ownProblems: problems, trust, clockOffset: offsetOf(serverMs, sentMs, nowMs) };
+    records.measure(this.#own.clockOffset);
+    this.#servedEpoch = timeline.findLast(({ kind }) => kind === "serving")?.epoch;
+
+    const events = records
+      .newEvents(timeline, isStandalone, nowMs)
+      .map((event) => ({ ...event, member: this.member.name }));
+    const coveredFromMs = events[0]?.time ?? Number.POSITIVE_INFINITY;
+    const isReplaced = (event: EnsembleEvent): boolean =>
+      this.#inferred.has(event) && event.time >= coveredFromMs;
+    this.#events = [...this.#events.filter((event) => !isReplaced(event)), ...events];
+
+    const samples = records.newSamples(response.samples, nowMs);
     const firstTime = samples[0]?.time ?? Number.POSITIVE_INFINITY;
-    this.#samples = [...this.#samples.filter(({ time }) => time < firstTime), ...samples];
-    return disks;
+    const kept = isFromStart ? this.#samples.filter(({ time }) => time < firstTime) : this.#samples;
+    // A sample from just before a step of the server's clock gets a wrong time, and must not disturb the order.
+    this.#samples = [...kept, ...samples.filter(({ time }) => time > (kept.at(-1)?.time ?? 0))];
+    return { events, disks };
   }
 
   async #sample(now: StatusReading): Promise<void> {

@@ -29,14 +29,21 @@ export function* reachabilityEvents(before: StatusReading, now: StatusReading): 
   if (wasAway && !isAway) yield { kind: "reachable", level: "info", text: "Reachable again." };
 }
 
-/** Elections, snapshots, pauses and reconnect storms, as far as roles and counters reveal them. */
-export function* inferredEvents(before: StatusReading, now: StatusReading): Iterable<ObservedEvent> {
+/**
+ * Elections, snapshots, pauses and reconnect storms, as far as roles and counters reveal them.
+ * @param lastSeen the status in the server's last response, which precedes `before` if that found it unreachable
+ */
+export function* inferredEvents(
+  before: StatusReading,
+  now: StatusReading,
+  lastSeen: MemberStatus = before.status,
+): Iterable<ObservedEvent> {
   const { role, epoch } = now.status;
   const isNew = role !== before.status.role;
   if (role === "unreachable" || role === "unknown") return;
   // Only Apache's leaders change their zxid at the election. Ours do so with the first write.
   const reportsEpoch = now.status.version?.includes("menagerie") !== true;
-  if (role === "leader" && (isNew || (reportsEpoch && epoch !== before.status.epoch)))
+  if (role === "leader" && (lastSeen.role !== role || ((isNew || reportsEpoch) && epoch !== lastSeen.epoch)))
     yield {
       kind: "election",
       level: "warn",

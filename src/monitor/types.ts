@@ -41,8 +41,6 @@ export interface MemberStatus {
   readonly hasTimedOut?: boolean | undefined;
   /** For an unreachable server: its role according to the other members, if they report it as serving. */
   readonly reportedRole?: "leader" | "follower" | undefined;
-  /** Its role in the previous reading. */
-  readonly previousRole?: MemberRole | undefined;
   /** Its latest sample, if that is recent. */
   readonly load?: Sample | undefined;
   readonly serverId?: number | undefined;
@@ -184,7 +182,7 @@ export interface ConnectionSummary {
   /** Set if the monitor did not see that request happen, so that the connection may have been idle for much longer. */
   readonly isIdleBound?: true | undefined;
   readonly packets: number;
-  /** Packets per second, including pings. Null until the connection has been read twice. */
+  /** Packets per second, or 0 if all were pings. Null until the connection has been read twice. */
   readonly requestsPerS: number | null;
   readonly outstanding: number;
 }

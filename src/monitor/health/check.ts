@@ -42,6 +42,8 @@ type Problem = string | false | undefined;
 export interface Check<Facts> extends CheckText {
   /** Returns one sentence for each place that has the problem. `false` and `undefined` mean a healthy place. */
   find(facts: Facts): Problem | readonly Problem[];
+  /** Replaces `fix` if the facts rule out a part of it. */
+  fixFor?(facts: Facts): string | undefined;
 }
 
 /** A check that has failed. */
@@ -74,7 +76,7 @@ export function runChecks<Facts>(checks: readonly Check<Facts>[], facts: Facts):
     const problems = all.slice(0, PROBLEMS_MAX);
     if (all.length > PROBLEMS_MAX) problems.push(`There are ${all.length - PROBLEMS_MAX} more.`);
     const { id, level, meaning, fix } = check;
-    return all.length === 0 ? [] : [{ id, level, problems, meaning, fix }];
+    return all.length === 0 ? [] : [{ id, level, problems, meaning, fix: check.fixFor?.(facts) ?? fix }];
   });
 }
 
@@ -82,7 +84,7 @@ export function runChecks<Facts>(checks: readonly Check<Facts>[], facts: Facts):
 export function forEachNamed<Facts>(
   checks: readonly Check<Facts>[],
 ): Check<readonly (Facts & { readonly name: string })[]>[] {
-  return checks.map((check) => ({
+  return checks.map(({ fixFor: _, ...check }) => ({
     ...check,
     find: (all) => all.flatMap((one) => problemsOf(check, one).map((problem) => `${one.name}: ${problem}`)),
   }));

@@ -1,19 +1,18 @@
+import { listed } from "../../base/text.ts";
 import type { HealthFinding, MemberStatus } from "../types.ts";
-import type { Finding } from "./check.ts";
+import type { CheckText, Finding } from "./check.ts";
 import { condition } from "./conditions.ts";
 
 /** The errors and warnings as `status`, `top` and the dashboard show them, worst first. */
 export function headlinesOf(findings: readonly Finding[], members: readonly MemberStatus[]): HealthFinding[] {
-  const isAllDown = members.every(({ role }) => role === "unreachable");
-  const allDown = {
-    title: members.length === 1 ? "The server is unreachable" : "All servers are unreachable",
-    status: "Unreachable",
-  };
   const headlines = findings
     .filter(({ level }) => level !== "advice")
     .map(({ id, level, problems: all, meaning, fix }): HealthFinding => {
       const problems = withoutRepeats(all, members);
-      const { title, status } = isAllDown && id === "server-unreachable" ? allDown : condition(id);
+      const { title, status } = {
+        ...condition(id),
+        ...(id === "server-unreachable" && outageOf(members, all)),
+      };
       const [, first, rest] = /^(.*?)(?:\. |\.?$)(.*)/s.exec(problems[0]!)!;
       const more = problems.length > 1 ? ` (and ${problems.length - 1} more)` : "";
       const details = title === undefined ? [rest, ...problems.slice(1)] : problems;
@@ -29,6 +28,21 @@ export function headlinesOf(findings: readonly Finding[], members: readonly Memb
   const rank = ({ level, status }: HealthFinding): number =>
     level === "warn" ? 2 : Number(status === "Degraded");
   return headlines.sort((a, b) => rank(a) - rank(b));
+}
+
+/** The headline for several unreachable servers, or for the only one. */
+function outageOf(
+  members: readonly MemberStatus[],
+  problems: readonly string[],
+): Pick<CheckText, "title" | "status"> {
+  if (members.every(({ role }) => role === "unreachable"))
+    return {
+      title: members.length === 1 ? "The server is unreachable" : "All servers are unreachable",
+      status: "Unreachable",
+    };
+  const names = problems.flatMap((problem) => /^(.*?) is unreachable\./.exec(problem)?.[1] ?? []);
+  if (names.length < 2 || names.length < problems.length) return {};
+  return { title: `${listed(names)} are unreachable` };
 }
 
 /** Members share their tree and often their settings, so a problem that all of them have is stated once. */

@@ -365,7 +365,8 @@ function growth({ numbers, before }: ServerFacts, name: string): number {
 /** Without an AdminServer, only a counter shows that a limit is in effect. */
 function limitedClients(server: ServerFacts): string[] {
   const named = (server.limited ?? []).map(
-    ({ address, identity, rule }) => `${`${address} ${identity}`.trim()} is held back by "${rule}".`,
+    ({ address, identity, rule }) =>
+      `${`${address} ${identity}`.trim()} was held back by "${rule}" in the last minute.`,
   );
   const delays = rising("client_limit_delays")(server);
   return named.length > 0 || !delays ? named : [delays];

@@ -2,7 +2,7 @@ import { describe, expect, test, vi } from "vitest";
 import { clockDifferences, readClockOffset } from "../../../src/monitor/clock-offset.ts";
 import { MemberMonitor } from "../../../src/monitor/member-monitor.ts";
 import { type Script, scriptedMember, serving } from "../../support/monitor/scripted-member.ts";
-import { virtualTime } from "../../support/monitor/virtual-time.ts";
+import { START_MS, virtualTime } from "../../support/monitor/virtual-time.ts";
 import { WRONG_CLOCKS } from "../../support/wrong-clocks.ts";
 
 const SRVR = "Zookeeper version: 3.9.4-menagerie\nMode: follower\n";
@@ -84,4 +84,83 @@ describe.each(WRONG_CLOCKS)("after the clock of a monitor and its server was %s"
     expect(monitor.status.load?.time).toBe(Date.now());
     expect(monitor.roleChanges.toSorted((a, b) => a.time - b.time).at(-1)?.role).toBe("leader");
   });
+});
+
+/** A follower that records an event and a sample at each call of `record`, by a clock that the test sets. */
+function recordingServer(aheadMs: number) {
+  const time = virtualTime();
+  const clock = { aheadMs };
+  const now = () => Date.now() + clock.aheadMs;
+  const events: object[] = [];
+  const samples: { time: number; pause_max_ms: number }[] = [];
+  const member = scriptedMember(serving("follower", { version: "menagerie" }));
+  const command = async (name: string): Promise<string> => {
+    const after = Number(name.split("after=")[1]);
+    if (name === "timeline") return JSON.stringify({ error: null, events, disks: [], time: now() });
+    if (after >= 0)
+      return JSON.stringify({ error: null, samples: samples.filter(({ time }) => time > after) });
+    return member.command(name);
+  };
+  const monitor = new MemberMonitor({ ...member, command }, time);
+  const secondsOf = (records: readonly { time: number }[]) =>
+    records.map(({ time }) => (time - START_MS) / 1000);
+  return {
+    clock,
+    monitor,
+    record(kind = "serving", pauseMs = 0) {
+      vi.advanceTimersByTime(5000);
+      events.push({ id: events.length, time: now(), kind, level: "info", state: "following" });
+      samples.push({ time: now(), pause_max_ms: pauseMs });
+    },
+    async read() {
+      monitor.expire();
+      await monitor.refresh();
+      return { events: secondsOf(monitor.events), samples: secondsOf(monitor.loadSamples(0).samples) };
+    },
+  };
+}
+
+test.each([3_600_000, -3_600_000])(
+  "the records of a server whose clock is %d ms ahead get the monitor's times, also across a correction",
+  async (aheadMs) => {
+    const { clock, monitor, record, read } = recordingServer(aheadMs);
+    record();
+    await read();
+    record();
+    expect(await read()).toEqual({ events: [5, 10], samples: [5, 10] });
+    expect(monitor.roleChanges.at(-1)).toEqual({ time: START_MS + 10_000, role: "follower" });
+    expect(monitor.status.load).toBeDefined();
+    clock.aheadMs = 0;
+    await read();
+    record();
+    expect(await read()).toEqual({ events: [5, 10, 15], samples: [5, 10, 15] });
+  },
+);
+
+test("events from before the correction of a clock do not stay ahead of later ones", async () => {
+  const { clock, monitor, record, read } = recordingServer(3_600_000);
+  record();
+  clock.aheadMs = 0;
+  record();
+  expect(await read()).toEqual({ events: [10, 10], samples: [10] });
+  expect(monitor.events.map(({ isTimeBound }) => isTimeBound)).toEqual([true, undefined]);
+});
+
+test("the records are dated again after the monitor's own clock has been set back", async () => {
+  const { clock, record, read } = recordingServer(-3_600_000);
+  vi.setSystemTime(Date.now() + 3_600_000);
+  record();
+  await read();
+  vi.setSystemTime(Date.now() - 3_600_000);
+  clock.aheadMs = 0;
+  expect(await read()).toEqual({ events: [5], samples: [5] });
+});
+
+test("a pause of the server's previous process is not reported", async () => {
+  const { monitor, record, read } = recordingServer(0);
+  record("pause", 9000);
+  await read();
+  record("start", 3);
+  await read();
+  expect(monitor.status.pauseMs).toBe(3);
 });

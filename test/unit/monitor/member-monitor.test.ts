@@ -207,9 +207,7 @@ test("a reading is reused for 1 s, and is neither shown nor compared after 20 s"
   });
   await readAt(20, serving("leader"));
   expect(monitor.events).toEqual([]);
-  expect(monitor.status.previousRole).toBe(undefined);
   await readAt(21, serving("follower"));
-  expect(monitor.status.previousRole).toBe("leader");
   expect(roles()).toEqual(["0 follower", "0 unknown", "20 leader", "21 follower"]);
 });
 
