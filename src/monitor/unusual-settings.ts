@@ -1,4 +1,5 @@
 import { condition } from "./health/conditions.ts";
+import { comparableValue, isAlwaysCompared } from "./health/shared-settings.ts";
 import type { MemberSettings, ReportedSetting } from "./types.ts";
 
 /** The doctor checks these two only in a zoo.cfg, because their severity depends on the machine. */
@@ -24,10 +25,6 @@ const RISKS: readonly (readonly [key: string, value: RegExp, risk: { readonly me
   ["digest.enabled", /^false$/, condition("digest-off")],
 ];
 
-/** Options that should be the same on all members. */
-const COMMON =
-  /^(tickTime|(init|sync)Limit|(min|max)SessionTimeout|jute\.maxbuffer|skipACL|forceSync|sslQuorum|(reconfig|extendedTypes|localSessions)Enabled|enforceQuota)$/;
-
 /** Adds a remark to each value that is risky, or that differs between members although it should not. */
 export function withRemarks(members: readonly MemberSettings[]): MemberSettings[] {
   return members.map((member) => ({
@@ -48,11 +45,14 @@ function risks({ key, value }: ReportedSetting): string[] {
   );
 }
 
-function differences({ key, value }: ReportedSetting, members: readonly MemberSettings[]): string[] {
-  if (!COMMON.test(key) || value === null) return [];
-  const plain = (text: string): string => text.replace(/^yes$/, "true").replace(/^no$/, "false");
+function differences(own: ReportedSetting, members: readonly MemberSettings[]): string[] {
+  const comparable = ({ key, value }: ReportedSetting) =>
+    comparableValue(key, value?.replace(/^yes$/, "true").replace(/^no$/, "false"));
   return members.flatMap(({ name, settings }) => {
-    const other = settings.find((setting) => setting.key === key)?.value ?? value;
-    return plain(other) === plain(value) ? [] : [`${name} has ${other}. All members should agree.`];
+    const other = settings.find(({ key }) => key === own.key);
+    if (other === undefined || other.value === own.value || comparable(other) === comparable(own)) return [];
+    // Defaults differ between releases, or follow from another option.
+    if (own.origin === null && other.origin === null && !isAlwaysCompared(own.key)) return [];
+    return `${name} has ${other.value ?? "no value"}. All members should agree.`;
   });
 }

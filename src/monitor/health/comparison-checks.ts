@@ -74,9 +74,11 @@ export const COMPARISON_CHECKS: readonly Check<Servers>[] = [
       // Versions differ in their options and defaults.
       return [...new Set(reporting.map(({ version }) => version))].flatMap((version) => {
         const group = reporting.filter((server) => server.version === version);
-        return [...values.get(group[0]!)!.keys()].flatMap((key) =>
-          differences(group, (server) => `${key}=${values.get(server)!.get(key)}`),
-        );
+        // A default can follow from another option, whose difference is then the one to report.
+        const isSet = (key: string): boolean => group.some(({ defaulted }) => !defaulted?.has(key));
+        return [...values.get(group[0]!)!.keys()]
+          .filter(isSet)
+          .flatMap((key) => differences(group, (server) => `${key}=${values.get(server)!.get(key)}`));
       });
     },
   },

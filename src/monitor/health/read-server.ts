@@ -14,7 +14,7 @@ import {
   withCachedResponses,
 } from "../server-state.ts";
 import { type ConnectionRow, readConnections } from "../sessions/read-sessions.ts";
-import type { MemberFacts } from "../types.ts";
+import type { MemberFacts, ReportedSetting } from "../types.ts";
 import { type OptionValues, optionValues } from "./option-values.ts";
 
 const JVM_PROPERTY = /^(com\.sun\.management\.jmxremote\.port$|java\.security\.|jdk\.net\.hosts\.file$)/;
@@ -29,6 +29,8 @@ export interface ServerSetup
   /** True until it has been read. */
   readonly isPending?: true;
   readonly settings: FileSettings;
+  /** The keys of the settings for which it uses the default. */
+  readonly defaulted?: ReadonlySet<string>;
   readonly options: OptionValues;
   readonly environment: ReadonlyMap<string, string>;
   /** The system properties of an Apache server that concern the JVM, such as a JMX port. */
@@ -63,8 +65,8 @@ export function unknownSetup(): ServerSetup {
 /** Reads the setup of a server whose monitor has a status. */
 export async function readSetup(monitor: MemberMonitor): Promise<ServerSetup> {
   const state = monitor.status;
-  const [settings, environment, membership, properties, traffic] = await Promise.all([
-    settingsOf(monitor),
+  const [{ settings: reported }, environment, membership, properties, traffic] = await Promise.all([
+    readSettings(monitor),
     readPairs(monitor, "environment", "envi", "="),
     readMembership(monitor),
     isApache(state)
@@ -72,6 +74,7 @@ export async function readSetup(monitor: MemberMonitor): Promise<ServerSetup> {
       : undefined,
     isApache(state) ? undefined : readTraffic([monitor]),
   ]);
+  const settings = settingsOf(reported);
   // The list can be long, and matters only if one address could be near its limit.
   const limit = Number(settings.get("maxClientCnxns")?.value);
   const isFarFromLimit = limit === 0 || (state.numbers.num_alive_connections ?? limit) <= limit / 2;
@@ -81,6 +84,7 @@ export async function readSetup(monitor: MemberMonitor): Promise<ServerSetup> {
     wordFailures: new Map(monitor.wordFailures),
     adminFailure: monitor.adminFailure,
     settings,
+    defaulted: new Set(reported.filter(({ origin }) => origin === null).map(({ key }) => key)),
     options: optionValues(new OptionReader(settings, new Map())),
     environment,
     jvmProperties: new Map(Object.entries(properties ?? {}).filter(([name]) => JVM_PROPERTY.test(name))),
@@ -89,8 +93,7 @@ export async function readSetup(monitor: MemberMonitor): Promise<ServerSetup> {
   };
 }
 
-async function settingsOf(monitor: MemberMonitor): Promise<FileSettings> {
-  const { settings } = await readSettings(monitor);
+function settingsOf(settings: readonly ReportedSetting[]): FileSettings {
   return new Map(
     settings.flatMap(({ key, value }) => {
       // Servers report the peer type as a number and a closed port as -1, neither of which is valid in a file.

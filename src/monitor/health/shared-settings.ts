@@ -1,4 +1,4 @@
-import type { Option, OptionSection } from "../../config/option.ts";
+import type { OptionSection } from "../../config/option.ts";
 import { schema } from "../../config/schema.ts";
 import type { OptionValues } from "./option-values.ts";
 
@@ -36,29 +36,41 @@ export function isHostSpecific(key: string): boolean {
     .some((option) => option.key === key && !SHARED_OPTIONS.includes(option));
 }
 
+/** The options that are compared between members. Servers do not report secrets. */
+const COMPARED = new Map(
+  SHARED_OPTIONS.filter(({ type }) => !type.isSecret).map((option) => [option.key, option]),
+);
+
+/** Whether the members' values of this option are compared even if none of them sets it. */
+export function isAlwaysCompared(key: string): boolean {
+  return key in TIMEOUTS || key in FEATURES;
+}
+
 /**
- * The other settings that all members should share, in a form that does not depend on their spelling. Files may be in
- * different places, so a path only has to be set. Servers do not report secrets.
+ * A value in a form that does not depend on its spelling, or undefined if members need not share it. Files may be in
+ * different places, so a path only has to be set.
+ */
+export function comparableValue(key: string, text: string | null | undefined): string | undefined {
+  const type = COMPARED.get(key)?.type;
+  if (type === undefined) return undefined;
+  if (!text) return "(not set)";
+  if (type.name === "path") return "(a file)";
+  const parsed = type.parse(text, "property");
+  if (!parsed.ok || parsed.value instanceof RegExp) return text;
+  const { value } = parsed;
+  return Array.isArray(value)
+    ? value.toSorted().join()
+    : typeof value === "object"
+      ? JSON.stringify(value)
+      : String(value);
+}
+
+/**
+ * The comparable values of the other settings that all members should share.
  *
  * @param textOf the value that a server reports
  */
 export function otherSharedSettings(textOf: (key: string) => string | null | undefined): Map<string, string> {
-  const normalised = ({ key, type }: Option<unknown>): string => {
-    const text = textOf(key);
-    if (!text) return "(not set)";
-    if (type.name === "path") return "(a file)";
-    const parsed = type.parse(text, "property");
-    if (!parsed.ok || parsed.value instanceof RegExp) return text;
-    const { value } = parsed;
-    return Array.isArray(value)
-      ? value.toSorted().join()
-      : typeof value === "object"
-        ? JSON.stringify(value)
-        : String(value);
-  };
-  return new Map(
-    SHARED_OPTIONS.filter(({ key, type }) => !type.isSecret && !(key in TIMEOUTS || key in FEATURES)).map(
-      (option) => [option.key, normalised(option)],
-    ),
-  );
+  const keys = [...COMPARED.keys()].filter((key) => !isAlwaysCompared(key));
+  return new Map(keys.map((key) => [key, comparableValue(key, textOf(key))!]));
 }

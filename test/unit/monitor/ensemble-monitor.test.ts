@@ -116,3 +116,20 @@ test.each([
   await ensemble.examine(500);
   expect(members.map(({ queries }) => queries.filter((query) => query === "monitor").length)).toEqual(counts);
 });
+
+test("a default that follows from another option is no difference of its own", async () => {
+  const withSyncLimit = (role: string, ticks: number): Script => ({
+    ...serving(role),
+    settings: {
+      notices: [],
+      settings: [
+        { key: "backup.keep", value: "7", source: "default" },
+        { key: "syncLimit", value: `${ticks}`, source: "file" },
+        { key: "quorumCnxnTimeoutMs", value: `${2000 * ticks}`, source: "default" },
+      ],
+    },
+  });
+  const { ensemble } = await monitored([withSyncLimit("leader", 5), withSyncLimit("follower", 6)]);
+  const ids = (await ensemble.overview()).findings.map(({ id }) => id);
+  expect(ids.filter((id) => id?.endsWith("-differ"))).toEqual(["timeouts-differ"]);
+});
