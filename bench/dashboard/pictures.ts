@@ -30,7 +30,7 @@ export async function run(): Promise<void> {
   await tab.signIn(ALICE);
   await tab.go("tree/config", "checkout");
   await tab.go("tree/locks/billing");
-  await tab.see("127.0.0.1", "Lock");
+  await tab.see("127.0.0.1", "Lock or election");
   await save(tab, "tree");
 
   await tab.go("overview", "Leads");

@@ -9,6 +9,7 @@ import { hrefOf } from "../state/route.ts";
 import { usePoll } from "../state/use-poll.ts";
 import { about, mayWrite } from "../state/visitor.ts";
 import { count, duration } from "../values/format.ts";
+import { idleTime } from "../values/idle-time.ts";
 import { visibleStart } from "../values/visible.ts";
 import { EndSessionDialog } from "./dialogs/end-session.tsx";
 
@@ -18,6 +19,7 @@ export function SessionPage({ id }: { id: string }) {
   const summary = polled.value?.summary;
   const connection = summary?.connection ?? summary?.lastConnection;
   const ending = useSignal<SessionSummary | undefined>(undefined);
+  const hasEnded = useSignal(false);
   return (
     <Page
       title={visibleStart(summary?.name ?? "Session")}
@@ -39,17 +41,23 @@ export function SessionPage({ id }: { id: string }) {
           <a class="button" href={hrefOf("sessions")}>
             All sessions
           </a>
-          {summary && !summary.isDashboard && mayWrite.value && about.value?.isEmbedded && (
-            <button type="button" class="danger" onClick={() => (ending.value = summary)}>
-              End session
-            </button>
-          )}
+          {summary &&
+            !hasEnded.value &&
+            !summary.isDashboard &&
+            mayWrite.value &&
+            about.value?.isEmbedded && (
+              <button type="button" class="danger" onClick={() => (ending.value = summary)}>
+                End session
+              </button>
+            )}
         </>
       }
     >
       <Loaded polled={polled}>
         {(detail) =>
-          detail ? (
+          hasEnded.value ? (
+            <Notice tone="good">You have ended this session. Its ephemeral znodes are deleted.</Notice>
+          ) : detail ? (
             <Detail detail={detail} />
           ) : (
             <div class="card">
@@ -62,7 +70,13 @@ export function SessionPage({ id }: { id: string }) {
           )
         }
       </Loaded>
-      {ending.value && <EndSessionDialog session={ending.value} onClose={() => (ending.value = undefined)} />}
+      {ending.value && (
+        <EndSessionDialog
+          session={ending.value}
+          onEnded={() => (hasEnded.value = true)}
+          onClose={() => (ending.value = undefined)}
+        />
+      )}
     </Page>
   );
 }
@@ -85,7 +99,7 @@ function Detail({ detail }: { detail: SessionDetail }) {
           look="figures"
           facts={{
             Connected: duration(connection.connectedMs),
-            "Idle (pings excluded)": duration(connection.idleMs),
+            "Idle (pings excluded)": idleTime(connection),
             Timeout: duration(connection.timeoutMs),
             "Packets sent": count(connection.packets),
             "Queued requests": count(connection.outstanding),
@@ -102,13 +116,13 @@ function Detail({ detail }: { detail: SessionDetail }) {
         <List
           title="Blocking"
           total={summary.ephemerals === null ? null : summary.holdsUp}
-          none="No session is waiting for its locks."
+          none="No session is waiting for its locks or permits."
           items={waits(detail.holdsUp)}
         />
         <List
           title="Waiting for"
           total={summary.ephemerals === null ? null : summary.waitsFor}
-          none="Not waiting for any lock."
+          none="Not waiting for any lock or semaphore."
           items={waits(detail.waitsFor)}
         />
         <List

@@ -9,6 +9,7 @@ import { call } from "../state/api.ts";
 import { route } from "../state/route.ts";
 import { usePoll } from "../state/use-poll.ts";
 import { count, DASH, duration } from "../values/format.ts";
+import { idleTime } from "../values/idle-time.ts";
 import { SessionPage } from "./session.tsx";
 
 const ORDERS: Readonly<Record<string, SessionColumn>> = {
@@ -50,7 +51,7 @@ function SessionList() {
       actions={<Filter label="Filter sessions" text={filter} />}
     >
       <Loaded polled={polled}>
-        {({ sessions, total, notes }) => (
+        {({ sessions, total, isListed, notes }) => (
           <>
             {notes.map((note) => (
               <Notice key={note} tone="info">
@@ -62,10 +63,16 @@ function SessionList() {
               note={
                 sessions.length < total
                   ? `the first ${sessions.length} of ${count(total)}; use the filter`
-                  : count(total)
+                  : isListed && count(total)
               }
             >
-              {total === 0 ? (
+              {total === 0 && !isListed ? (
+                <Empty
+                  icon="sessions"
+                  title="Sessions cannot be listed"
+                  text="No server has reported its clients."
+                />
+              ) : total === 0 ? (
                 <Empty
                   icon="sessions"
                   title="No sessions"
@@ -114,7 +121,7 @@ function Row({ session }: { session: SessionSummary }) {
   const numbers = {
     "Requests/s": count(connection?.requestsPerS && Math.round(connection.requestsPerS * 10) / 10),
     Connected: duration(connection?.connectedMs),
-    Idle: duration(connection?.idleMs),
+    Idle: idleTime(connection),
     Ephemerals: count(session.ephemerals),
     Watches: count(session.watches),
   };

@@ -1,18 +1,26 @@
 import { contenderOf, splitQueue } from "../../src/monitor/sessions/contenders.ts";
 import { count } from "../values/format.ts";
-import { first, type ZnodeViewer } from "./viewer.ts";
+import { semaphoreAt } from "./semaphore.ts";
+import { first, queueState, type ZnodeViewer } from "./viewer.ts";
 
-/** Locks and read-write locks of Curator, kazoo, Apache's recipes and ours. */
+/**
+ * Locks and read-write locks of Curator, kazoo, Apache's recipes and ours. `LeaderSelector`, kazoo's `Election` and
+ * `menagerie elect` write the same znodes as a lock, so nothing tells them apart.
+ */
 export const lock: ZnodeViewer = {
-  title: "Lock",
+  title: "Lock or election",
   empty: "No holder",
   matches: ({ children }) =>
     first(children).some((name) => (contenderOf(name)?.kind ?? "candidate") !== "candidate"),
-  async load({ path, children }, reader) {
-    const { holders, waiters } = splitQueue(children.flatMap((name) => contenderOf(name) ?? []));
+  async load(place, reader) {
+    // The holder of a semaphore's inner lock is only its first waiter.
+    const isInner = (await semaphoreAt(place, reader))?.queue === place.path;
+    const { holders, waiters } = splitQueue(
+      isInner ? [] : place.children.flatMap((name) => contenderOf(name) ?? []),
+    );
     const queue = [...holders, ...waiters];
     const znodes = await reader.read(
-      path,
+      place.path,
       first(queue).map(({ name }) => name),
     );
     return {
@@ -22,9 +30,7 @@ export const lock: ZnodeViewer = {
       rows: znodes.map((znode) => {
         const index = queue.findIndex(({ name }) => name === znode.name);
         return [
-          index < holders.length
-            ? { text: "Holder", tone: "good" }
-            : { text: `Waiting #${index - holders.length + 1}`, tone: "plain" },
+          queueState(index, holders.length),
           { session: znode.stat.owner },
           { text: queue[index]!.kind, path: znode.path },
           { since: znode.stat.ctime },

@@ -70,6 +70,13 @@ export function first<T>(items: readonly T[]): T[] {
   return items.slice(0, ROWS_MAX);
 }
 
+/** The state of the row at `index` of a queue that begins with its holders. */
+export function queueState(index: number, holderCount: number): Cell {
+  return index < holderCount
+    ? { text: "Holder", tone: "good" }
+    : { text: `Waiting #${index - holderCount + 1}`, tone: "plain" };
+}
+
 /** The session that a cell links to, if any. */
 export function sessionOf(cell: Cell): string | null {
   return typeof cell === "object" && "session" in cell ? cell.session : null;

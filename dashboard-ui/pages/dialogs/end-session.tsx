@@ -6,9 +6,13 @@ import { call } from "../../state/api.ts";
 import { plural } from "../../values/format.ts";
 
 /** Confirms that a session is to be ended. */
-export function EndSessionDialog({ session, onClose }: { session: SessionSummary; onClose(): void }) {
+export function EndSessionDialog(props: { session: SessionSummary; onEnded(): void; onClose(): void }) {
+  const { session, onEnded, onClose } = props;
   const { id, name, connection, ephemerals } = session;
-  const end = () => call("endSession", { id }).then(() => "close" as const);
+  const end = () =>
+    call("endSession", { id })
+      .then(onEnded)
+      .then(() => "close" as const);
   return (
     <Dialog title="End this session?" action="End session" isDangerous onSubmit={end} onClose={onClose}>
       <p>

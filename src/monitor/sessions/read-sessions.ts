@@ -10,6 +10,7 @@ import type { WatchScope } from "../types.ts";
 export interface ConnectionRow {
   readonly session_id: string;
   readonly remote_socket_address: string;
+  /** By the monitor's clock. */
   readonly established: number;
   readonly session_timeout: number;
   readonly last_cxid: number;
@@ -30,10 +31,10 @@ export async function readConnections(monitor: MemberMonitor): Promise<Connectio
 }
 
 /** The same, and how many connections the rules hide from the caller. */
-export function readConnectionList(
+export async function readConnectionList(
   monitor: MemberMonitor,
 ): Promise<{ rows: ConnectionRow[]; hiddenCount: number } | undefined> {
-  return monitor.either(
+  const list = await monitor.either(
     async () => {
       type Lists = Record<"connections" | "secure_connections", ConnectionRow[]>;
       const lists = await queryCommand<Lists & { hidden_connections?: number }>(
@@ -56,6 +57,9 @@ export function readConnectionList(
       return { rows, hiddenCount: 0 };
     },
   );
+  const { clockAheadMs } = monitor;
+  if (list === undefined || !clockAheadMs) return list;
+  return { ...list, rows: list.rows.map((row) => ({ ...row, established: row.established - clockAheadMs })) };
 }
 
 /** The ephemerals of all sessions of the ensemble. */

@@ -24,7 +24,6 @@ import {
   InventoryReader,
   type SessionInventory,
 } from "./session-inventory.ts";
-import type { WaitQueue } from "./waits.ts";
 
 const KEYS: Readonly<Record<SessionColumn, (session: SessionSummary) => string | number | null | undefined>> =
   {
@@ -122,8 +121,8 @@ export class SessionDirectory {
       summary,
       ephemerals: await visiblePaths(inventory.ephemerals?.get(id)),
       watches: await visiblePaths(watchesOf(inventory, id)),
-      waitsFor: await visible(othersIn(inventory, inventory.waiting.get(id), "holders"), ({ path }) => path),
-      holdsUp: await visible(othersIn(inventory, inventory.holding.get(id), "waiters"), ({ path }) => path),
+      waitsFor: await visible(othersIn(inventory, id, "holders"), ({ path }) => path),
+      holdsUp: await visible(othersIn(inventory, id, "waiters"), ({ path }) => path),
       elections: await visible(inventory.elections.get(id), ({ path }) => path),
     };
   }
@@ -268,17 +267,17 @@ function watchesOf(inventory: SessionInventory, id: string): readonly string[] |
   return watches && (watches.get(id) ?? []);
 }
 
-function othersIn(
-  inventory: SessionInventory,
-  queues: readonly WaitQueue[] | undefined,
-  side: "holders" | "waiters",
-): Wait[] {
+/** The holders that a session waits for, or the waiters that it holds up. */
+function othersIn(inventory: SessionInventory, id: string, side: "holders" | "waiters"): Wait[] {
+  const queues = (side === "holders" ? inventory.waiting : inventory.holding).get(id);
   return (queues ?? []).flatMap((queue) =>
-    queue[side].map((session) => ({
-      path: queue.path,
-      session,
-      address: inventory.lastConnections.get(session)?.address ?? null,
-    })),
+    queue[side]
+      .filter((session) => session !== id)
+      .map((session) => ({
+        path: queue.path,
+        session,
+        address: inventory.lastConnections.get(session)?.address ?? null,
+      })),
   );
 }
 
@@ -292,6 +291,9 @@ function summaryOf(
   if (connection === null && !ephemerals) return undefined;
   const elections = inventory.elections.get(id) ?? [];
   const last = inventory.lastConnections.get(id);
+  const [waiting, holding] = [inventory.waiting.get(id) ?? [], inventory.holding.get(id) ?? []];
+  // A holder of a semaphore may wait for a further permit, and is then on both sides of that queue.
+  const ownCount = waiting.filter((queue) => holding.includes(queue)).length;
   return {
     id,
     name: last?.clientName || (derivedName ?? null),
@@ -306,8 +308,8 @@ function summaryOf(
     isDashboard: inventory.ownIds.has(id),
     ephemerals,
     watches: watchesOf(inventory, id)?.length ?? null,
-    waitsFor: (inventory.waiting.get(id) ?? []).reduce((sum, { holders }) => sum + holders.length, 0),
-    holdsUp: (inventory.holding.get(id) ?? []).reduce((sum, { waiters }) => sum + waiters.length, 0),
+    waitsFor: waiting.reduce((sum, { holders }) => sum + holders.length, 0) - ownCount,
+    holdsUp: holding.reduce((sum, { waiters }) => sum + waiters.length, 0) - ownCount,
   };
 }
 

@@ -5,17 +5,25 @@ import { hexOf } from "../commands.ts";
 import type { EnsembleMonitor } from "../ensemble-monitor.ts";
 import { isHidden, reportedRoleOf } from "../health-rules.ts";
 import { MONITOR_LIMITS } from "../limits.ts";
-import { LoopbackOnlyError } from "../member.ts";
 import type { MemberMonitor } from "../member-monitor.ts";
 import { type MonitorTime, REAL_TIME } from "../monitor-time.ts";
 import { readTraffic } from "../read-traffic.ts";
 import type { ConnectionSummary, MemberFacts } from "../types.ts";
-import { type PathsBySession, readConnectionList, readEphemerals, readWatches } from "./read-sessions.ts";
+import {
+  type ConnectionRow,
+  type PathsBySession,
+  readConnectionList,
+  readEphemerals,
+  readWatches,
+} from "./read-sessions.ts";
+import { unlistedNotes } from "./unlisted-notes.ts";
 import { type Waits, waitsOf } from "./waits.ts";
 
 export const FRESH_MS = 2000;
 /** Names rarely change, so pages that only label sessions accept an older list. */
 const NAMES_FRESH_MS = 10_000;
+/** A request between two lists that are further apart than this has happened at an unknown time. */
+const OBSERVED_MS = 10_000;
 
 export const HIDDEN_BY_RULES =
   "Rules hide the sessions of some clients from you. An administrator sees them all.";
@@ -23,7 +31,10 @@ export const HIDDEN_BY_RULES =
 /** The connections of all members, by session. */
 export interface ConnectionList {
   readonly connections: ReadonlyMap<string, ConnectionSummary>;
-  readonly notes: readonly string[];
+  /** The members that have not listed theirs. */
+  readonly unlisted: readonly MemberMonitor[];
+  /** Whether the rules hide some connections. */
+  readonly isPartial: boolean;
   readonly isListed: boolean;
   /** Whether every member that serves clients has listed its connections. */
   readonly coversServing: boolean;
@@ -45,6 +56,16 @@ export interface SessionInventory extends Waits {
   readonly notes: readonly string[];
 }
 
+/** A connection's counters in the list that was read at `time`. */
+interface Activity {
+  readonly cxid: number;
+  readonly packets: number;
+  readonly time: number;
+  /** Its last request was at this time, or with `isBound` at any earlier one. */
+  readonly since: number;
+  readonly isBound?: true | undefined;
+}
+
 /** Joins the members' lists of connections, ephemerals and watches by session. All viewers share the result. */
 export class InventoryReader {
   readonly #ensemble: EnsembleMonitor;
@@ -57,10 +78,7 @@ export class InventoryReader {
   /** Servers forget a client's name and address with its connection, just when an operator needs them. */
   #lastConnections = new Map<string, ConnectionSummary>();
   /** Servers count pings as activity. So idle time is measured here, as the time for which a cxid has not changed. */
-  #activity = new Map<
-    string,
-    { readonly cxid: number; readonly since: number; readonly packets: number; readonly time: number }
-  >();
+  #activity = new Map<string, Activity>();
   readonly #time: MonitorTime;
 
   constructor(ensemble: EnsembleMonitor, ownIds: () => ReadonlySet<string>, time: MonitorTime = REAL_TIME) {
@@ -89,11 +107,9 @@ export class InventoryReader {
     for (const [index, list] of lists.entries()) {
       await forEachPaced(list?.rows ?? [], (row) => {
         const id = hexOf(row.session_id);
-        const cxid = row.last_cxid;
         const earlier = before.get(id);
         const known = earlier !== undefined && earlier.time <= now ? earlier : undefined;
-        const since = known?.cxid === cxid ? known.since : cxid <= 0 ? row.established : now;
-        const activity = { cxid, since, packets: row.packets_received, time: now };
+        const activity = activityOf(row, known, now);
         const rate = known ? (1000 * (activity.packets - known.packets)) / Math.max(1, now - known.time) : -1;
         this.#activity.set(id, activity);
         connections.set(id, {
@@ -104,8 +120,9 @@ export class InventoryReader {
           connectedMs: Math.max(0, now - row.established),
           timeoutMs: row.session_timeout,
           idleMs: Math.max(0, now - activity.since),
+          isIdleBound: activity.isBound,
           packets: row.packets_received,
-          requestsPerS: rate >= 0 ? rate : null,
+          requestsPerS: rate < 0 ? null : known?.cxid === activity.cxid ? 0 : rate,
           outstanding: row.outstanding_requests,
         });
       });
@@ -118,20 +135,14 @@ export class InventoryReader {
         lists.some(Boolean) &&
         !isPartial &&
         statuses.every((status, index) => lists[index] !== undefined || isDown(status, statuses)),
-      notes: [
-        ...missing(
-          "connections",
-          "cons",
-          monitors.filter((_, index) => !lists[index]),
-        ),
-        ...(isPartial ? [HIDDEN_BY_RULES] : []),
-      ],
+      unlisted: monitors.filter((_, index) => !lists[index]),
+      isPartial,
     };
   }
 
   async #listSessions(): Promise<SessionInventory> {
-    const { connections, notes: connectionNotes, isListed } = await this.connections();
-    const notes = [...connectionNotes];
+    const { connections, unlisted, isPartial, isListed } = await this.connections();
+    const notes = isPartial ? [HIDDEN_BY_RULES] : [];
     const serving = (await this.#ensemble.monitors()).filter(({ status }) => status.zxid !== undefined);
     if (serving.length === 0)
       notes.push(
@@ -150,15 +161,14 @@ export class InventoryReader {
     let ephemerals: PathsBySession | undefined;
     const sources = smallEnough("ephemerals", "ephemerals_count");
     for (const monitor of sources) ephemerals ??= await readEphemerals(monitor);
-    if (ephemerals === undefined) notes.push(...missing("ephemerals", "dump", sources));
     const watched = smallEnough("watches", "watch_count");
     const watches = await Promise.all(watched.map(readWatches));
-    notes.push(
-      ...missing(
-        "watches",
-        "wchc",
-        watched.filter((_, index) => !watches[index]),
-      ),
+    notes.unshift(
+      ...unlistedNotes({
+        connections: unlisted,
+        ephemerals: ephemerals === undefined ? sources : [],
+        watches: watched.filter((_, index) => !watches[index]),
+      }),
     );
     const watchesByMember = new Map(watched.map(({ member }, index) => [member.name, watches[index]]));
     const names = new Map<string, SessionName>();
@@ -178,7 +188,7 @@ export class InventoryReader {
       connections,
       lastConnections: this.#lastConnections,
       isListed,
-      isComplete: connectionNotes.length === 0,
+      isComplete: unlisted.length === 0 && !isPartial,
       names,
       identities: this.#identities,
       ephemerals,
@@ -190,20 +200,14 @@ export class InventoryReader {
   }
 }
 
-function isDown(status: MemberFacts, all: readonly MemberFacts[]): boolean {
-  return status.role === "unreachable" && reportedRoleOf(status, all) === undefined && !isHidden(status, all);
+function activityOf(row: ConnectionRow, known: Activity | undefined, time: number): Activity {
+  const counters = { cxid: row.last_cxid, packets: row.packets_received, time };
+  if (known?.cxid === row.last_cxid) return { ...known, ...counters };
+  if (row.last_cxid <= 0) return { ...counters, since: row.established };
+  const isObserved = time - Math.max(known?.time ?? 0, row.established) <= OBSERVED_MS;
+  return { ...counters, since: time, isBound: isObserved ? undefined : true };
 }
 
-function missing(what: string, word: string, monitors: readonly MemberMonitor[]): string[] {
-  const reasonOf = ({ status, adminFailure }: MemberMonitor): string =>
-    status.role === "unreachable"
-      ? "it is unreachable"
-      : status.role === "looking"
-        ? "it is not serving clients"
-        : adminFailure instanceof LoopbackOnlyError
-          ? "log in as a super user, or run the command on its machine"
-          : `enable its AdminServer, or add ${word} to 4lw.commands.whitelist`;
-  return monitors.map(
-    (monitor) => `The ${what} of ${monitor.member.name} are not listed: ${reasonOf(monitor)}.`,
-  );
+function isDown(status: MemberFacts, all: readonly MemberFacts[]): boolean {
+  return status.role === "unreachable" && reportedRoleOf(status, all) === undefined && !isHidden(status, all);
 }

@@ -35,7 +35,7 @@ test.each(["AdminServers", "four-letter words"])("each page works through %s", a
   await tab.see("Leads, with 2 followers in sync");
   await tab.see(hasAdmin ? `Follows ${(await fixture.ensemble.leader()).address}` : "Follows a leader");
   await tab.go("tree/locks/billing", "1 holding, 2 waiting");
-  await tab.see("127.0.0.1", "Lock");
+  await tab.see("127.0.0.1", "Lock or election");
   await tab.go("sessions", "Blocking 2");
   await tab.go(`sessions/${sample.workers[1]!.session!.id}`);
   await tab.see("/locks/billing", "Waiting for");

@@ -84,7 +84,7 @@ test("an administrator ends the lock holder's session on each server, after a co
     expect((await sample.alice.exists("/locks/billing"))!.numChildren).toBe(3 - at);
     await tab.page.getByRole("dialog").getByRole("button", { name: "End session" }).press("Enter");
     await expired;
-    await tab.see("Session not found");
+    await tab.see("You have ended this session");
     // A client would otherwise open a new session and queue again.
     await worker.close();
     await sample.alice.sync();

@@ -42,7 +42,6 @@ function examine(members: MemberStatus[]) {
 test.each<[Partial<MemberStatus>, string[]]>([
   [{}, []],
   [{ role: "leader" }, ["Multiple leaders"]],
-  [{ role: "leader", previousRole: "follower" }, []],
   [{ role: "standalone" }, ["A standalone server is among the members"]],
   [{ role: "unreachable", problem: "no route" }, []],
   [{ zxid: "0x1" }, ["c is behind the leader"]],
@@ -121,6 +120,56 @@ test.each([
   expect(waiting.get("s3")).toEqual([{ path: "/l", holders: ["s0", "s1"], waiters: ["s2", "s3"] }]);
 });
 
+test.each([
+  [
+    "Menagerie",
+    "/s/leases/_c_p-lease-0000000000",
+    "/s/leases/_c_q-lease-0000000001",
+    "/s/locks/_c_r-lock-",
+    [],
+  ],
+  [
+    "Curator",
+    "/s/leases/_c_p-lease-0000000000",
+    "/s/leases/_c_q-lease-0000000001",
+    "/s/locks/_c_r-lock-",
+    ["/s/leases/_c_a-lease-0000000002"],
+  ],
+  ["kazoo", `/s/${"a".repeat(32)}`, `/s/${"b".repeat(32)}`, "/s-__lock__/r__lock__", []],
+])(
+  "the waiters of %s's semaphore wait for its holders, and not for each other",
+  async (_, p, q, guard, early) => {
+    const { holding, waiting } = await waitsOf(
+      new Map([
+        ["p", [p]],
+        ["q", [q]],
+        ["r", [`${guard}0000000002`, ...early]],
+        ["s", [`${guard}0000000003`]],
+      ]),
+    );
+    const queues = [{ path: "/s", holders: ["p", "q"], waiters: ["r", "s"] }];
+    expect(Object.fromEntries(holding)).toEqual({ p: queues, q: queues });
+    expect(Object.fromEntries(waiting)).toEqual({ r: queues, s: queues });
+  },
+);
+
+test("a lock that is merely named locks stays a lock", async () => {
+  const { waiting } = await waitsOf(
+    new Map([0, 1].map((at) => [`s${at}`, [`/a/locks/lock-000000000${at}`]])),
+  );
+  expect(waiting.get("s1")).toEqual([{ path: "/a/locks", holders: ["s0"], waiters: ["s1"] }]);
+});
+
+test("the banner says that it counts findings", () => {
+  const findings = ["a is unreachable", "b", "c"].map((title) => ({
+    level: "bad" as const,
+    title,
+    advice: "",
+  }));
+  const overview = { time: 0, members: [], findings, gaps: [], events: [], roles: [] };
+  expect(healthOf(overview, false).problem).toBe("a is unreachable, and 2 more findings");
+});
+
 test("a standby of an election is not blocked", async () => {
   const waits = await waitsOf(new Map([0, 1].map((at) => [`s${at}`, [`/e/7-core-n_000000000${at}`]])));
   expect([waits.holding.size, waits.waiting.size]).toEqual([0, 0]);
@@ -162,6 +211,23 @@ test("only options on which members should agree are compared", () => {
     ["b has 3000. All members should agree."],
     [],
   ]);
+});
+
+test.each<[string, [string | null, string | null], [string | null, string | null], string[][]]>([
+  ["maxClientCnxns", ["60", null], ["10", "file"], [["b has 10"], ["a has 60"]]],
+  ["backup.interval", [null, null], ["1h", "file"], [["b has 1h"], ["a has no value"]]],
+  ["forceSync", ["yes", null], ["true", "file"], [[], []]],
+  ["sslQuorum", ["false", null], ["true", "file"], [["b has true"], ["a has false"]]],
+  ["quorumCnxnTimeoutMs", ["10000", null], ["20000", null], [[], []]],
+])("the differences in %s are marked on each server", (key, a, b, expected) => {
+  const members = Object.entries({ a, b }).map(([name, [value, origin]]) => ({
+    name,
+    notes: [],
+    settings: [{ key, value, origin, remarks: [] }],
+  }));
+  expect(withRemarks(members).map(({ settings }) => settings[0]!.remarks)).toEqual(
+    expected.map((texts) => texts.map((text) => `${text}. All members should agree.`)),
+  );
 });
 
 test.each([

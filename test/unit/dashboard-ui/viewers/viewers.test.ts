@@ -1,10 +1,15 @@
 import { expect, test } from "vitest";
 import { clickHouseReplicas } from "../../../../dashboard-ui/viewers/clickhouse-replicas.ts";
+import { VIEWERS } from "../../../../dashboard-ui/viewers/index.ts";
 import { kafkaTopics } from "../../../../dashboard-ui/viewers/kafka-topics.ts";
 import { solrCollections } from "../../../../dashboard-ui/viewers/solr-collections.ts";
 import type { Reader, ViewerZnode, ZnodeViewer } from "../../../../dashboard-ui/viewers/viewer.ts";
 
-/** The rows that a viewer shows at `path`, each as one line of text. `tree` holds text or JSON by path. */
+/**
+ * The rows that a viewer shows at `path`, each as one line of text.
+ * `tree` holds text or JSON by path, in the order of creation.
+ * A text such as `0xa` also names the znode's owner.
+ */
 async function rowsOf(
   viewer: ZnodeViewer,
   path: string,
@@ -20,10 +25,10 @@ async function rowsOf(
     const [text, json] = typeof data === "string" ? [data, {}] : [JSON.stringify(data), data];
     const stat = {
       numChildren: namesBelow(path).length,
-      owner: null,
+      owner: typeof data === "string" && data.startsWith("0x") ? data.slice(0, 3) : null,
       ctime: 0,
       mtime: 0,
-      czxid: "0x1",
+      czxid: `0x${(Object.keys(tree).indexOf(path) + 1).toString(16)}`,
       mzxid: "0x1",
       pzxid: "0x1",
       version: 0,
@@ -38,7 +43,7 @@ async function rowsOf(
     read: async (parent, names) => names.flatMap((name) => znodeAt(`${parent}/${name}`, name)),
   };
   const place = { path, children: namesBelow(path) };
-  expect(viewer.matches(place)).toBe(true);
+  if (!viewer.matches(place)) return [];
   return (await viewer.load(place, reader)).rows.map((row) =>
     row
       .flatMap((cell) => (typeof cell === "string" ? cell : "text" in cell ? cell.text : []))
@@ -113,4 +118,54 @@ test("Solr: the per-replica state with the highest version counts", async () => 
 test("Solr: a shard that has been split is marked", async () => {
   const rows = await rowsOf(solrCollections, "/collections", solrTree("inactive"));
   expect(rows).toEqual(["c shard1 (inactive) 1 of 1 active"]);
+});
+
+/** The rows of all viewers, by title. */
+async function tablesAt(path: string, tree: Record<string, string>): Promise<Record<string, string[]>> {
+  const tables = await Promise.all(
+    VIEWERS.map(async (viewer) => [viewer.title, await rowsOf(viewer, path, tree)] as const),
+  );
+  return Object.fromEntries(tables.filter(([, rows]) => rows.length > 0));
+}
+
+const LEASES = {
+  "/a/s/leases": "",
+  "/a/s/locks": "",
+  "/a/s/leases/_c_z-lease-0000000000": "0xa",
+  "/a/s/leases/_c_y-lease-0000000001": "0xb",
+};
+const GUARDS = { "/a/s/locks/_c_x-lock-0000000002": "0xc", "/a/s/locks/_c_w-lock-0000000003": "0xd" };
+const CURATOR_PATHS = ["/a/s", "/a/s/locks", "/a/s/leases"];
+
+test.each([
+  ["Menagerie", CURATOR_PATHS, { ...LEASES, ...GUARDS }],
+  ["Curator", CURATOR_PATHS, { ...LEASES, ...GUARDS, "/a/s/leases/_c_v-lease-0000000002": "0xc" }],
+  [
+    "kazoo",
+    ["/a/s", "/a/s-__lock__"],
+    {
+      "/a/s": "2",
+      "/a/s-__lock__": "",
+      [`/a/s/${"f".repeat(32)}`]: "0xa",
+      [`/a/s/${"e".repeat(32)}`]: "0xb",
+      "/a/s-__lock__/x__lock__0000000002": "0xc",
+      "/a/s-__lock__/w__lock__0000000003": "0xd",
+    },
+  ],
+])("each part of %s's semaphore shows its holders and its waiters", async (_, paths, tree) => {
+  for (const path of paths)
+    expect(await tablesAt(path, tree)).toEqual({
+      Semaphore: ["Holder lease 0xa", "Holder lease 0xb", "Waiting #1 request 0xc", "Waiting #2 request 0xd"],
+    });
+});
+
+test("a client that waits for a second permit still holds its first", async () => {
+  expect(await tablesAt("/a/s", { ...LEASES, "/a/s/locks/_c_x-lock-0000000002": "0xb" })).toEqual({
+    Semaphore: ["Holder lease 0xa", "Holder lease 0xb", "Waiting #1 request 0xb"],
+  });
+});
+
+test("names that elections use too are not said to be a lock's, and other hexadecimal names are no semaphore's", async () => {
+  expect(Object.keys(await tablesAt("/a/s/locks", GUARDS))).toEqual(["Lock or election"]);
+  expect(await tablesAt("/a/s", { [`/a/s/${"f".repeat(32)}`]: "0xa" })).toEqual({});
 });

@@ -86,6 +86,22 @@ test("waits are summed over all locks, readers share a lock, and nobody waits fo
   expect((await directory.detail("0x1", ALL, view))!.ephemerals).toEqual(["/a/lock-0000000003"]);
 });
 
+test("a holder that waits for another permit waits only for the other holders", async () => {
+  const [a, b] = ["a", "b"].map((digit) => `/s/${digit.repeat(32)}`);
+  const { list, directory } = ensembleOf({
+    connections: connections([1, 2]),
+    dump: dump({ 1: [a!], 2: [b!, "/s-__lock__/x__lock__0000000002"] }),
+  });
+  expect((await list()).map(({ id, holdsUp, waitsFor }) => `${id} ${holdsUp} ${waitsFor}`)).toEqual([
+    "0x1 1 0",
+    "0x2 0 1",
+  ]);
+  expect(await directory.detail("0x2", ALL)).toMatchObject({
+    waitsFor: [{ path: "/s", session: "0x1" }],
+    holdsUp: [],
+  });
+});
+
 test("a session keeps its latest connection for as long as it has ephemerals", async () => {
   const a: Script = { connections: connections([1]), dump: dump({ 1: ["/e"] }) };
   const b: Script = { connections: connections([]) };

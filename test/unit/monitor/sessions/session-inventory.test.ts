@@ -29,7 +29,7 @@ test("rates cover the time since the previous list, and idle times that since th
   for (const [change, connectedMs, idleMs, requestsPerS] of [
     [{}, 500, 500, null],
     [{ last_cxid: 8, packets_received: 9 }, 2500, 0, 4],
-    [{ packets_received: 10 }, 4500, 2000, 0.5],
+    [{ packets_received: 10 }, 4500, 2000, 0],
     [{}, 6500, 4000, 0],
     [{ last_cxid: -1, packets_received: 0, established: START_MS + 9000 }, 0, 0, null],
   ] as const) {
@@ -41,6 +41,44 @@ test("rates cover the time since the previous list, and idle times that since th
     });
     vi.advanceTimersByTime(2000);
   }
+});
+
+test("an idle time is a lower bound unless the last request was seen to happen", async () => {
+  const row = { session_id: 1, established: START_MS - 60_000, last_cxid: 5, packets_received: 9 };
+  const reader = await readerOf({ ...serving(), ...listing(row) });
+  for (const [seconds, cxid, idleMs, isIdleBound] of [
+    [0, 5, 0, true],
+    [3, 5, 3000, true],
+    [3, 6, 0, undefined],
+    [600, 6, 600_000, undefined],
+    [600, 7, 0, true],
+  ] as const) {
+    vi.advanceTimersByTime(1000 * seconds);
+    row.last_cxid = cxid;
+    const connection = (await reader.connections()).connections.get("0x1")!;
+    expect([connection.idleMs, connection.isIdleBound]).toEqual([idleMs, isIdleBound]);
+  }
+});
+
+test("the age of a connection does not depend on its server's clock", async () => {
+  const serverMs = START_MS + 3_600_000;
+  const reader = await readerOf({
+    ...serving("leader", { version: "menagerie" }),
+    ...listing({ session_id: 1, established: serverMs - 7000, last_cxid: 0 }),
+    timeline: { events: [], disks: [], time: serverMs },
+    load_samples: { samples: [] },
+  });
+  expect((await reader.connections()).connections.get("0x1")).toMatchObject({
+    connectedMs: 7000,
+    idleMs: 7000,
+  });
+});
+
+test("servers that list nothing get one note, which names --admin", async () => {
+  const srvr = "Zookeeper version: 3.9.4\nZxid: 0x5\nMode: follower\n";
+  expect((await (await readerOf({ srvr }, { srvr }, { srvr })).inventory()).notes).toEqual([
+    "The connections, ephemerals and watches of zk0, zk1 and zk2 are not listed: use --admin with the ports of the AdminServers, or add cons, dump and wchc to 4lw.commands.whitelist.",
+  ]);
 });
 
 test.each([
