@@ -1,78 +1,100 @@
 import { useSignal } from "@preact/signals";
-import { escapeRuleName } from "../../src/protocol/rules.ts";
+import { selectorOf, type TrafficClient } from "../../src/dashboard/shared/traffic-client.ts";
+import type { RuleStatus } from "../../src/protocol/rules.ts";
 import { call, failureOf } from "../state/api.ts";
 import { reloadAll } from "../state/use-poll.ts";
 import { about, isSigningIn, mayWrite } from "../state/visitor.ts";
+import { Badge } from "./layout.tsx";
 
 const BLOCK_MS = 3_600_000;
 
-/** The client of a row of the Traffic page. `identity` is empty, or one or more names separated by commas. */
-export interface BlockTarget {
-  readonly address: string;
-  readonly identity: string;
-  readonly session?: string | undefined;
-}
-
-/** A session's row blocks that session. A client's row blocks its identity, or without one its address. */
-function selectorOf({ address, identity, session }: BlockTarget): string {
-  if (session !== undefined) return `session ${session}`;
-  const [name = ""] = identity.split(/,(?=(?:digest|sasl|x509):|key(?:,|$))/);
-  const isUsable = /^(digest|sasl|x509):./.test(name) && !name.endsWith("...");
-  return isUsable ? `identity ${escapeRuleName(name)}` : `address ${address.replace(/%.*/, "")}`;
-}
-
-/** Blocks a client on all members for an hour with one click, and takes that back with another. */
-export function BlockButton({ target, report }: { target: BlockTarget; report(outcome: Outcome): void }) {
-  const ruleId = useSignal<string | null>(null);
-  const isBusy = useSignal(false);
-  if (about.value === undefined || about.value.isReadOnly) return null;
-  const selector = selectorOf(target);
-  const change = async (): Promise<Outcome> => {
-    if (ruleId.value !== null) {
-      const id = ruleId.value;
-      // A rule that has expired, or that somebody else has removed, is as good as removed.
-      await call("removeRule", { id }).catch(
-        (error) => failureOf(error).code === "NONODE" || Promise.reject(error),
-      );
-      ruleId.value = null;
-      return { tone: "good", text: `Rule ${id} has been removed.` };
-    }
-    const comment = "Blocked from the Traffic page";
-    const { id, warnings } = await call("addRule", {
-      rule: `${selector} block`,
-      expiresInMs: BLOCK_MS,
-      comment,
-    });
-    ruleId.value = id;
-    const text = [`Rule ${id} blocks ${selector} for one hour. Administrators are exempt.`, ...warnings].join(
-      " ",
-    );
-    return { tone: warnings.length > 0 ? "warn" : "good", text };
-  };
-  const click = async (): Promise<void> => {
-    isSigningIn.value = !mayWrite.value;
-    if (isSigningIn.value || isBusy.value) return;
-    isBusy.value = true;
-    report(await change().catch((error): Outcome => ({ tone: "bad", text: failureOf(error).message })));
-    isBusy.value = false;
-    reloadAll();
-  };
-  const verb = ruleId.value === null ? "Block" : "Unblock";
-  return (
-    <button
-      type="button"
-      class="block"
-      title={`${verb} ${selector}`}
-      aria-label={`${verb} ${selector}`}
-      onClick={click}
-    >
-      {verb}
-    </button>
-  );
-}
+type Block = Pick<RuleStatus, "id" | "rule">;
 
 /** What a click has done, for a notice on the page. */
 export interface Outcome {
   readonly tone: "good" | "warn" | "bad";
   readonly text: string;
+}
+
+/**
+ * Shows whether a client is blocked. One click blocks it on all members for an hour, and another takes that back. A rule
+ * with another selector may cover further clients, so only the Rules page removes it.
+ *
+ * @param props.blocks the rules that block the client now
+ */
+export function BlockButton(props: {
+  target: TrafficClient;
+  blocks: readonly Block[];
+  report(outcome: Outcome): void;
+}) {
+  const { target, blocks, report } = props;
+  const isBusy = useSignal(false);
+  const selector = selectorOf(target);
+  const own = blocks.filter(({ rule }) => rule === `${selector} block`);
+  const others = blocks.filter((each) => !own.includes(each));
+  const click = async (): Promise<void> => {
+    isSigningIn.value = !mayWrite.value;
+    if (isSigningIn.value || isBusy.value) return;
+    isBusy.value = true;
+    const change = own.length > 0 ? unblock(own, others) : block(selector);
+    report(await change.catch((error): Outcome => ({ tone: "bad", text: failureOf(error).message })));
+    isBusy.value = false;
+    reloadAll();
+  };
+  const verb = own.length > 0 ? "Unblock" : "Block";
+  const isOffered = about.value?.isReadOnly === false && (own.length > 0 || others.length === 0);
+  return (
+    <>
+      {blocks.length > 0 && (
+        <>
+          {" "}
+          <Badge tone="bad">{`Blocked by rule ${idsOf(blocks)}`}</Badge>
+        </>
+      )}
+      {isOffered && (
+        <button
+          type="button"
+          class="block"
+          title={`${verb} ${selector}`}
+          aria-label={`${verb} ${selector}`}
+          onClick={click}
+        >
+          {verb}
+        </button>
+      )}
+    </>
+  );
+}
+
+async function block(selector: string): Promise<Outcome> {
+  const comment = "Blocked from the Traffic page";
+  const { id, warnings } = await call("addRule", {
+    rule: `${selector} block`,
+    expiresInMs: BLOCK_MS,
+    comment,
+  });
+  const text = [`Rule ${id} blocks ${selector} for one hour. Administrators are exempt.`, ...warnings].join(
+    " ",
+  );
+  return { tone: warnings.length > 0 ? "warn" : "good", text };
+}
+
+async function unblock(own: readonly Block[], others: readonly Block[]): Promise<Outcome> {
+  // A rule that has expired, or that somebody else has removed, is as good as removed.
+  for (const { id } of own)
+    await call("removeRule", { id }).catch(
+      (error) => failureOf(error).code === "NONODE" || Promise.reject(error),
+    );
+  const text =
+    own.length === 1 ? `Rule ${idsOf(own)} has been removed.` : `Rules ${idsOf(own)} have been removed.`;
+  return others.length === 0
+    ? { tone: "good", text }
+    : {
+        tone: "warn",
+        text: `${text} The client is still blocked by rule ${idsOf(others)}; see the Rules page.`,
+      };
+}
+
+function idsOf(blocks: readonly Block[]): string {
+  return blocks.map(({ id }) => id).join(" and ");
 }

@@ -99,7 +99,7 @@ export function RulesPage() {
 }
 
 function RuleRow({ rule, onChange }: { rule: RuleStatus; onChange(change: Change): void }) {
-  const { id, by, created, expires, comment, problem, reportOnly, znode } = rule;
+  const { id, by, created, expires, comment, problem, reportOnly, selectsNothing, znode } = rule;
   const changes = reportOnly ? (["Enforce", "Remove"] as const) : (["Remove"] as const);
   return (
     <tr>
@@ -113,9 +113,14 @@ function RuleRow({ rule, onChange }: { rule: RuleStatus; onChange(change: Change
         </div>
       </td>
       <td>
-        <Badge tone={problem !== undefined ? "bad" : reportOnly ? "info" : "good"}>
+        <Badge tone={problem !== undefined ? "bad" : selectsNothing ? "warn" : reportOnly ? "info" : "good"}>
           {problem !== undefined ? "Damaged" : reportOnly ? "Report only" : "Enforced"}
         </Badge>
+        {selectsNothing && (
+          <div class="muted">
+            {rule.rule.startsWith("subtree ") ? "Matches no znode" : "Matches no connected client"}
+          </div>
+        )}
       </td>
       <td>
         <Text>{by ?? (znode === null ? `clientLimits of server ${rule.serverId}` : DASH)}</Text>

@@ -22,7 +22,7 @@ export function Problems({ problems }: { problems: TrafficProblems }) {
     <>
       <Rates
         title="Limited clients"
-        note="requests that a rule has delayed or rejected"
+        note="requests that a limit has delayed or rejected"
         columns={["Client", "Rule"]}
         rows={problems.limited}
         cells={(row) => [client(row), <Text key="rule">{row.rule}</Text>]}

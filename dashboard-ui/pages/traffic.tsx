@@ -6,6 +6,7 @@ import {
   type TrafficUsage,
   totalOf,
 } from "../../src/admin/top-traffic.ts";
+import { clientKeyOf } from "../../src/dashboard/shared/traffic-client.ts";
 import { BlockButton, type Outcome } from "../components/block-button.tsx";
 import { Badge, Card, Facts, Page } from "../components/layout.tsx";
 import { Path, PathLink, SessionLink, Text } from "../components/links.tsx";
@@ -37,7 +38,7 @@ export function TrafficPage() {
         </div>
       )}
       <Loaded polled={polled}>
-        {({ total, clients, sessions, paths, missing, names, ...problems }) => (
+        {({ total, clients, sessions, paths, missing, names, blocks, ...problems }) => (
           <>
             {missing.length > 0 && (
               <Notice tone="info">{`No traffic data from ${missing.join(", ")}. It requires a current Menagerie server with a reachable AdminServer.`}</Notice>
@@ -61,8 +62,7 @@ export function TrafficPage() {
               view={(row, text) => (
                 <>
                   <SessionLink id={row.session} address={text} />
-                  <LimitMark client={row} limited={problems.limited} />
-                  <BlockButton target={row} report={report} />
+                  <BlockButton target={row} blocks={blocks?.[clientKeyOf(row)] ?? []} report={report} />
                 </>
               )}
             />
@@ -80,7 +80,7 @@ export function TrafficPage() {
                 <>
                   <Text>{text}</Text>
                   <LimitMark client={row} limited={problems.limited} />
-                  <BlockButton target={row} report={report} />
+                  <BlockButton target={row} blocks={blocks?.[clientKeyOf(row)] ?? []} report={report} />
                 </>
               )}
             />
@@ -91,6 +91,7 @@ export function TrafficPage() {
   );
 }
 
+/** Servers count limited requests for a client as a whole, so they do not tell which of its sessions is limited. */
 function LimitMark({ client, limited }: { client: ClientLabel; limited: readonly LimitedTraffic[] }) {
   const isLimited = limited.some(
     ({ address, identity }) => address === client.address && identity === client.identity,

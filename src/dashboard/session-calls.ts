@@ -1,12 +1,15 @@
+import { readRules } from "../actions/rules.ts";
 import type { EndSessionOutcome } from "../admin/dashboard-host.ts";
 import { NO_ACCESS, TOP_ENTRIES_DEFAULT, type TrafficView } from "../admin/top-traffic.ts";
 import type { Client } from "../client/index.ts";
 import type { ReadableFilter } from "../monitor/applications/session-names.ts";
+import { ignoreFailure } from "../monitor/commands.ts";
 import { readTraffic } from "../monitor/read-traffic.ts";
 import { CallRejectedError } from "./failure.ts";
 import type { PageCall } from "./services.ts";
 import type { Responses } from "./shared/api.ts";
 import type { Caller, DashboardSite } from "./site.ts";
+import { blocksOf } from "./traffic-blocks.ts";
 import { readable } from "./tree/reads.ts";
 
 const NOT_ENDED: Readonly<
@@ -39,16 +42,19 @@ export async function viewOf(
   return site.trafficView && client().then(site.trafficView, () => NO_ACCESS);
 }
 
-/** The busiest clients, sessions and paths, with the names of those sessions. */
+/** The busiest clients, sessions and paths, with the names of those sessions and the rules that block them. */
 export async function readNamedTraffic(call: PageCall): Promise<Responses["traffic"]> {
-  const { site, ensemble, sessions, visitors, client } = call;
+  const { site, ensemble, sessions, visitors, operator, client } = call;
+  // Only an administrator may read the rules, and the lists are useful without them.
+  const reading = operator === null ? undefined : client().then(readRules).catch(ignoreFailure);
   const view = await viewOf(site, client);
   const traffic = await readTraffic(await ensemble.monitors(), TOP_ENTRIES_DEFAULT, view);
   // Members filter for the credentials of `menagerie dashboard`, and not for its visitor. So a path is only shown to a
   // visitor who may list its parent.
   const parent = (path: string): string => path.slice(0, path.lastIndexOf("/")) || "/";
   const isReadable = readableBy(client);
-  const [names, allowed] = await Promise.all([
+  const [rules, names, allowed] = await Promise.all([
+    reading,
     sessions.names(
       traffic.sessions.map(({ session }) => session),
       isReadable,
@@ -63,6 +69,7 @@ export async function readNamedTraffic(call: PageCall): Promise<Responses["traff
     ...traffic,
     paths: traffic.paths.filter(({ path }) => allowed?.has(parent(path)) ?? true),
     names: Object.fromEntries(names),
+    blocks: rules && blocksOf([...traffic.clients, ...traffic.sessions], rules),
   };
 }
 

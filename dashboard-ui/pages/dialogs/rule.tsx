@@ -8,6 +8,8 @@ import { Notice } from "../../components/states.tsx";
 import { call, failureOf } from "../../state/api.ts";
 import { plural } from "../../values/format.ts";
 
+const EXPIRY_DAYS_MAX = 3650;
+
 const EXAMPLES = [
   ["address 10.0.0.7 requests=100", "limits a client"],
   ["identity sasl:batch block", "blocks a client"],
@@ -45,8 +47,10 @@ export function AddRuleDialog(props: {
   const add = async () => {
     const duration = expiry.value.trim();
     const expiresInMs = duration === "" ? undefined : parseDuration(duration);
-    if (duration !== "" && !(expiresInMs! >= 1000))
-      throw new Error("Expires after: enter a duration such as 15m or 2h, or leave it empty.");
+    if (duration !== "" && !(expiresInMs! >= 1000 && expiresInMs! <= EXPIRY_DAYS_MAX * 86_400_000))
+      throw new Error(
+        `Expires after: enter a duration from 1s to ${EXPIRY_DAYS_MAX}d, such as 15m or 2h, or leave it empty.`,
+      );
     const mode = isReportOnly.value ? "report-only" : "enforced";
     const { warnings } = await consent.send((force) =>
       call("addRule", { rule: rule.value, mode, expiresInMs, comment: comment.value, force }),

@@ -40,12 +40,25 @@ test("an administrator blocks a client with one click, and tries and enforces a 
   await tab.see("Rule 1 blocks identity digest:<b>batch for one hour");
   expect(await outcome()).toBe("NOAUTH");
   expect(await tab.violations()).toEqual([]);
+  await tab.go("rules", "Blocked from the Traffic page");
+  await tab.press("Add rule");
+  await tab.answer("Add rule", { Rule: "identity digest:<b>batch block" });
+  await tab.press("Add rule");
+  await tab.answer("Add rule", { Rule: "identity digest:bacth block", "Expires after": "999999999999d" });
+  await tab.see("from 1s to 3650d");
+  await tab.answer("Add rule", { "Expires after": "1h" });
+  await tab.see("Rule 3 matches no connected client");
+  await tab.go("traffic");
+  await tab.see("Blocked by rule 1 and 2", "Top clients");
   await tab.press("Unblock identity digest:<b>batch");
-  await tab.see("Rule 1 has been removed");
+  await tab.see("Rules 1 and 2 have been removed");
   expect(await outcome()).toBe("OK");
 
   await tab.page.setViewportSize(NARROW);
   await tab.go("rules");
+  await tab.see("Matches no connected client", "In effect");
+  await tab.press("Remove rule 3");
+  await tab.answer("Remove");
   await tab.press("Enforce rule 0");
   await tab.answer("Enforce");
   await tab.see("Enforced", "In effect");
@@ -57,9 +70,9 @@ test("an administrator blocks a client with one click, and tries and enforces a 
   await tab.page.getByLabel("Lock those clients out").check();
   await tab.answer("Add rule");
   await tab.see("admits sasl:misspelt, which no server knows");
-  await tab.press("Remove rule 3");
+  await tab.press("Remove rule 5");
   await tab.answer("Remove");
-  await tab.press("Remove rule 2");
+  await tab.press("Remove rule 4");
   await tab.answer("Remove");
   await tab.see("No rules");
   expect(tab.problems).toEqual([]);

@@ -12,6 +12,7 @@ import type { AccessSource } from "../../../core/access/read-policy.ts";
 import type { UsageObserver } from "../../../core/pipeline/accounting/usage-observer.ts";
 import type { Connection, Request } from "../../../core/pipeline/connections/connection.ts";
 import { OpCode, opName } from "../../../protocol/opcode.ts";
+import { RULES_REPORT_PATH, WRITERS_REPORT_PATH } from "../../../protocol/rules.ts";
 import type { ServicePorts } from "../../host-ports.ts";
 import { CostSampler } from "./cost-sampler.ts";
 import { PathStats } from "./path-stats.ts";
@@ -85,6 +86,8 @@ export class TrafficMeter implements UsageObserver {
   }
 
   failed(request: Request, connection: Connection, error: number, nowMs: number): void {
+    // The dashboard learns from this rejection that its visitor is no administrator.
+    if (isProbe(request, connection) && readsRules(request)) return;
     this.#problems.failed(request, connection, error, nowMs);
   }
 
@@ -208,12 +211,18 @@ export class TrafficMeter implements UsageObserver {
   }
 }
 
-/** Any client can take the dashboard's name, so this covers no write, no read of data and no listing but that of `/`. */
+/** Any client can take the dashboard's name, so this covers no write, no read of a znode's data and no listing but that of `/`. */
 function isProbe(request: Request, { clientName }: Connection): boolean {
   if (clientName !== DASHBOARD_CLIENT_NAME) return false;
   const { type } = request.operation;
   if (type === OpCode.getChildren || type === OpCode.getChildren2) return pathLabel(request, 1) === "/";
-  return type === OpCode.exists || type === OpCode.getACL || type === OpCode.ping;
+  return type === OpCode.exists || type === OpCode.getACL || type === OpCode.ping || readsRules(request);
+}
+
+function readsRules(request: Request): boolean {
+  if (request.operation.type !== OpCode.getData) return false;
+  const path = pathLabel(request, Number.POSITIVE_INFINITY);
+  return path === RULES_REPORT_PATH || path === WRITERS_REPORT_PATH;
 }
 
 function rounded({ requests, bytes, time_ms }: TrafficUsage): TrafficUsage {

@@ -247,6 +247,7 @@ it.each([
   ["getACL", "/a", 1],
   ["ping", "", 1],
   ["getData", "/", 0],
+  ["getData", "/zookeeper/config/rules/report", 1],
   ["setData", "/", 0],
 ] as const)("the dashboard's %s %s counts as %i probes", (name, path, probes) => {
   const { meter } = loneMeter();
@@ -254,6 +255,18 @@ it.each([
     meter.served(read(path, OpCode[name]), client({ clientName }), 1, 1, 0);
   expect(meter.probeCount).toEqual(probes);
   expect(meter.top(1).total.requests).toEqual(2 - probes);
+});
+
+it("counts a failure of the dashboard, unless it is its request for the rules", () => {
+  const { meter } = loneMeter();
+  for (const path of ["/zookeeper/config/rules/report", "/secret"])
+    meter.failed(
+      read(path, OpCode.getData),
+      client({ clientName: DASHBOARD_CLIENT_NAME }),
+      ErrorCode.NOAUTH,
+      0,
+    );
+  expect(meter.top(5).error_paths).toMatchObject([{ path: "/secret" }]);
 });
 
 describe("an identity", () => {

@@ -1,0 +1,29 @@
+import { expect, test } from "vitest";
+import { blocksOf } from "../../../src/dashboard/traffic-blocks.ts";
+import type { RuleStatus } from "../../../src/protocol/rules.ts";
+
+const BATCH = { session: "0x1f", address: "10.0.0.7", identity: "x509:CN=a,O=b,sasl:batch" };
+
+test.each<[string, Partial<RuleStatus>, object, boolean]>([
+  ["session 0x1F", {}, {}, true],
+  ["session 0x1f", {}, { session: undefined }, false],
+  ["identity sasl:batch", {}, {}, true],
+  ["identity x509:CN=a,O=b", {}, {}, true],
+  ["identity x509:a", {}, {}, false],
+  ["identity *", {}, {}, true],
+  ["identity *", {}, { identity: "" }, false],
+  ["address 10.0.0.0/8", {}, {}, true],
+  ["address 10.0.0.8", {}, {}, false],
+  ["address *", { reportOnly: true }, {}, false],
+  ["address *", {}, { identity: "digest:root" }, false],
+])("whether a block of %s with %j applies to a client with %j: %s", (selector, fields, client, isBlocked) => {
+  const rule = `${selector} block`;
+  const rules: RuleStatus[] = [
+    { id: "3", rule, effect: "block", znode: "/r", count: 0, clients: [], ...fields },
+  ];
+  const blocks = blocksOf([{ ...BATCH, ...client }], {
+    rules,
+    authorities: { exempt: ["digest:root"], managers: [] },
+  });
+  expect(Object.values(blocks!).flat()).toEqual(isBlocked ? [{ id: "3", rule }] : []);
+});
