@@ -9,8 +9,9 @@ export const LIMITS = {
   signInLifetimeMs: 12 * 3_600_000,
   /** How often the password of each sign-in is checked again. */
   passwordCheckMs: 30_000,
-  /** Failed sign-ins of one address in a minute. */
+  /** Failed sign-ins of one address in a minute: as one user, and as all users together. */
   signInFailuresMax: 10,
+  addressSignInFailuresMax: 100,
   /** Searches, exports and deletions at the same time. */
   walksMax: 4,
   /** Readings of applications at the same time. Open pages start them, so they must not use up the walks. */

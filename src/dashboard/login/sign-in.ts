@@ -15,6 +15,9 @@ export interface Credentials {
   readonly path: string;
 }
 
+/** Longer names share a count, which limits the memory for the counts. */
+const USER_CHARS_MAX = 256;
+
 const WRONG = "The user or the password is wrong.";
 const SASL_FAILED = "The user or the password is wrong, or the servers do not offer SASL with passwords.";
 const NOT_LOCAL =
@@ -26,7 +29,7 @@ const UNPROVEN =
 /** Checks credentials and turns them into sessions. */
 export class SignIn {
   readonly #visitors: Visitors;
-  /** The attempts of each address in the current minute that have not succeeded. */
+  /** The attempts in the current minute that have not succeeded, for each address and for each of its users. */
   #attempts = new Map<string, number>();
   #minuteEndsMs = 0;
 
@@ -43,7 +46,8 @@ export class SignIn {
   async attempt(caller: Caller, credentials: Credentials, isLocal: boolean): Promise<string> {
     const isAnonymous = credentials.scheme === "none";
     if (isAnonymous && !isLocal) throw new CallRejectedError("UNPROVEN", NOT_LOCAL);
-    const uncount = this.#count(caller.address);
+    // Wrong passwords through a proxy on this machine must not lock out a local user who needs none.
+    const uncount = this.#count(isAnonymous ? "this machine" : caller.address, credentials.user);
     const client = caller.connect({ ...CLIENT_OPTIONS, ...optionsOf(credentials) });
     try {
       await connected(client);
@@ -108,21 +112,32 @@ export class SignIn {
     });
   }
 
-  /** Counts an attempt before it runs, so that parallel attempts count too. The returned function undoes the count. */
-  #count(address: string): () => void {
+  /**
+   * Counts an attempt before it runs, so that parallel attempts count too. The returned function undoes the count.
+   * Visitors behind a proxy share its address, so the low limit applies to each user. It does not depend on a header,
+   * because a proxy may pass on whatever the visitor has sent.
+   */
+  #count(address: string, user: string): () => void {
     if (performance.now() >= this.#minuteEndsMs) {
       this.#attempts = new Map();
       this.#minuteEndsMs = performance.now() + 60_000;
     }
     const attempts = this.#attempts;
-    const count = attempts.get(address) ?? 0;
-    if (count >= LIMITS.signInFailuresMax)
-      throw new CallRejectedError(
-        "BUSY",
-        `${count} sign-ins from your address have failed. Try again in a minute.`,
-      );
-    attempts.set(address, count + 1);
-    return () => attempts.set(address, attempts.get(address)! - 1);
+    const limits = [
+      [JSON.stringify([address, user.slice(0, USER_CHARS_MAX)]), LIMITS.signInFailuresMax, " as this user"],
+      [address, LIMITS.addressSignInFailuresMax, ""],
+    ] as const;
+    for (const [key, max, scope] of limits)
+      if ((attempts.get(key) ?? 0) >= max)
+        throw new CallRejectedError(
+          "BUSY",
+          `${max} sign-ins${scope} from ${address} have failed. Try again in a minute.`,
+        );
+    const add = (step: number): void => {
+      for (const [key] of limits) attempts.set(key, (attempts.get(key) ?? 0) + step);
+    };
+    add(1);
+    return () => add(-1);
   }
 }
 

@@ -46,6 +46,7 @@ function dashboard() {
   const connect = ({ sasl }: ConnectOptions) => {
     const client = idleClient({
       state: "connected",
+      exists: async () => null,
       async when() {
         if (!server.isUp) throw new Error("no connection");
       },
@@ -59,11 +60,11 @@ function dashboard() {
   };
   const caller = (address = "a") => pageCaller({ address, key: address, connect });
   /** Resolves with the token, or with the code of the rejection. */
-  const attempt = (password: string, address?: string): Promise<string> =>
+  const attempt = (password: string, address?: string, user = "ann"): Promise<string> =>
     signIn
-      .attempt(caller(address), { scheme: "sasl", user: "ann", password, path: "/" }, false)
+      .attempt(caller(address), { scheme: "sasl", user, password, path: "/" }, false)
       .catch(({ code }) => code);
-  return { clock, visitors, open, server, caller, attempt };
+  return { clock, visitors, signIn, open, server, caller, attempt };
 }
 
 test("failures are limited for each address in every minute, and leave no session", async () => {
@@ -76,6 +77,18 @@ test("failures are limited for each address in every minute, and leave no sessio
     expect([await attempt("right"), await attempt("bad", "b")]).toEqual(["BUSY", "AUTHFAILED"]);
   }
   expect(open.size).toBe(0);
+});
+
+test("visitors who share an address do not lock out other users, or a local one without a password", async () => {
+  const { signIn, caller, attempt } = dashboard();
+  for (let count = 0; count < LIMITS.signInFailuresMax; count++) await attempt("bad");
+  expect([await attempt("right"), await attempt("right", "a", "bob")]).toEqual([
+    "BUSY",
+    expect.stringMatching(/.{40}/),
+  ]);
+  const codes = await Promise.all(Array.from({ length: 100 }, (_, at) => attempt("bad", "a", `user${at}`)));
+  expect(codes.filter((code) => code === "AUTHFAILED")).toHaveLength(90);
+  await signIn.attempt(caller(), { scheme: "none", user: "", password: "", path: "/" }, true);
 });
 
 test("a success that began in the previous minute forgives no failure of this one", async () => {
