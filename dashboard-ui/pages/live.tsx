@@ -1,4 +1,4 @@
-import { useSignal } from "@preact/signals";
+import { type Signal, useSignal, useSignalEffect } from "@preact/signals";
 import type { ZnodeChange } from "../../src/dashboard/shared/api.ts";
 import { Choice, CopyButton, Filter } from "../components/controls.tsx";
 import { Badge, Card, Page, Table, type Tone } from "../components/layout.tsx";
@@ -12,6 +12,7 @@ import { usePoll } from "../state/use-poll.ts";
 import { about } from "../state/visitor.ts";
 import { changeValueText } from "../values/change-value.ts";
 import { count, DASH, plural, timeOfDay } from "../values/format.ts";
+import { isAtOrBelow, matchesPath } from "../values/path-filter.ts";
 import { visible } from "../values/visible.ts";
 
 const KEPT_MAX = 5000;
@@ -34,6 +35,9 @@ interface Feed {
   readonly hidesOlder?: true | undefined;
 }
 
+/** Where the page's last feed ended. A new sign-in starts a new feed, which must still report what it has missed. */
+let lastCursor: number | undefined;
+
 /**
  * Adds new changes to a feed. Entries that match the filter are kept longer, so that a busy tree does not push them out.
  */
@@ -42,7 +46,12 @@ async function extended(feed: Feed, matches: (change: ZnodeChange) => boolean): 
   const { changes, cursor, hasGap, hidesOlder = feed.hidesOlder } = page;
   const news = changes.map((change, index) => ({ ...change, number: feed.total + index })).reverse();
   const entries = [...news, ...feed.entries].filter((entry, index) => index < KEPT_MAX / 2 || matches(entry));
-  const gapTime = hasGap && feed.cursor !== undefined ? Date.now() : feed.gapTime;
+  const hasMissed =
+    feed.cursor === undefined
+      ? lastCursor !== undefined && (await call("changes", { after: lastCursor })).hasGap
+      : hasGap;
+  const gapTime = hasMissed ? Date.now() : feed.gapTime;
+  lastCursor = cursor;
   return {
     entries: entries.slice(0, KEPT_MAX),
     total: feed.total + news.length,
@@ -52,11 +61,24 @@ async function extended(feed: Feed, matches: (change: ZnodeChange) => boolean): 
   };
 }
 
+/** A filter that the tab keeps while the visitor is on another page. */
+function useKeptFilter(key: string, initial: string): Signal<string> {
+  const filter = useSignal(remembered("sessionStorage", key) ?? initial);
+  useSignalEffect(() => remember("sessionStorage", key, filter.value));
+  return filter;
+}
+
 /** Changes as they commit. */
 export function LivePage() {
-  const path = useSignal("");
-  const client = useSignal(route.value.path.slice(1));
-  const kind = useSignal("All");
+  const session = route.value.path.slice(1);
+  return <LiveFeed key={session} session={session} />;
+}
+
+function LiveFeed({ session }: { session: string }) {
+  // The changes of one session have filters of their own, so that a forgotten one hides nothing on the other page.
+  const path = useKeptFilter(`live.path.${session}`, "");
+  const client = useKeptFilter(`live.client.${session}`, session);
+  const kind = useKeptFilter(`live.kind.${session}`, "All");
   const paused = useSignal<Feed | undefined>(undefined);
   const muted = useSignal<readonly string[]>(JSON.parse(remembered("sessionStorage", "muted") ?? "[]"));
   const setMuted = (paths: readonly string[]): void => {
@@ -68,8 +90,8 @@ export function LivePage() {
   const entries = (paused.value ?? polled.value)?.entries ?? [];
   const addresses = useAddresses(entries.map(({ session }) => session));
   const matches = (change: ZnodeChange): boolean =>
-    !muted.value.some((each) => change.path === each || change.path.startsWith(`${each}/`)) &&
-    change.path.toLowerCase().includes(path.value.trim().toLowerCase()) &&
+    !muted.value.some((each) => isAtOrBelow(change.path, each)) &&
+    matchesPath(change.path, path.value) &&
     `${change.session} ${addresses[change.session ?? ""] ?? ""}`.includes(client.value.trim()) &&
     ["All", KINDS[change.kind][0]].includes(kind.value);
   const found = entries.filter(matches);
@@ -122,7 +144,7 @@ export function LivePage() {
               </p>
             )}
             {gapTime && (
-              <Notice tone="warn">{`Changes before ${timeOfDay(gapTime)} may be missing: they arrived too fast, or the page was hidden.`}</Notice>
+              <Notice tone="warn">{`Changes before ${timeOfDay(gapTime)} may be missing: they arrived too fast, the server restarted, or the page was hidden.`}</Notice>
             )}
             <Card
               title="Changes"
@@ -145,7 +167,7 @@ export function LivePage() {
                   title="Waiting for changes"
                   text={
                     total > 0
-                      ? "No change matches the filters."
+                      ? "No change matches the filters. A path that begins with / must name a whole znode, and includes its subtree."
                       : "Every change to a znode that you may read appears here."
                   }
                 />

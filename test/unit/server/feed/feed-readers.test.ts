@@ -161,6 +161,11 @@ test("the dashboard's list passes over hidden changes, and has a gap only beyond
   expect(recent.read([], cursor)).toMatchObject({ hasGap: true, changes: [{ path: "/last" }] });
 });
 
+test("the dashboard's list has a gap for a cursor from before a restart", () => {
+  const { cursor } = new RecentChanges(serving().hub).read([]);
+  expect(new RecentChanges(serving().hub).read([], cursor).hasGap).toBe(true);
+});
+
 test("a reader keeps the first reason for its end", async () => {
   const { open, next } = serving();
   const reader = open("now");
