@@ -31,7 +31,7 @@ test("an ordinary user on another machine is told how to list the sessions", asy
   );
   const { output } = await typed(seat, `menagerie sessions list --server ${hostOf("zk", 0)}`);
   expect(output).toContain("log in as a super user");
-  expect(output).not.toMatch(/enable its AdminServer|whitelist/);
+  expect(output).not.toMatch(/enable (its|the) AdminServer|whitelist/);
 });
 
 test("the tour works through a port-forward to a follower", async () => {

@@ -83,7 +83,7 @@ test("top and the doctor name a limited client and its rule", async () => {
   const run = async (...args: string[]) =>
     (await runMenagerie([...args, "--server", `127.0.0.1:${server.clientPort}`])).out;
   expect(await run("top", "--once")).toMatch(/LIMITED CLIENTS.*\n127.0.0.1 +\S/);
-  expect(await run("doctor", "--seconds", "1")).toMatch(/clients-limited\n.*127.0.0.1 is held back/);
+  expect(await run("doctor", "--seconds", "1")).toMatch(/clients-limited\n.*127.0.0.1 was held back/);
 });
 
 test("a local program needs no credentials with admin.trustLocalCallers, and otherwise gets the next step", async () => {
