@@ -5,7 +5,6 @@ import type { Deadline } from "../shared/deadline.ts";
 import { outcomeOf, retryAcrossSessions } from "../shared/retry.ts";
 import { latestStat, retryWrite, sendWrite } from "../shared/writes.ts";
 import { readStat } from "../shared/znode-calls.ts";
-import { attemptStateOf } from "./interruptions.ts";
 import { lockingPaths } from "./lock-item.ts";
 import { DELAYED_NAME, QUEUE_ZNODES } from "./worker-layout.ts";
 
@@ -19,8 +18,8 @@ export type CancelResult =
   | { readonly isCancelled: false; readonly state: "running" | "dead" | "finished" };
 
 /**
- * Removes a job unless an attempt is running. A worker increments the job's version before it calls the handler, so
- * either that write or this deletion fails.
+ * Removes a job that has no lock, or one that its worker has marked as idle. The job's own Stat cannot show that nobody
+ * works on it, because kazoo's consumers count no attempts, and a change of its ACL looks like a failure.
  * @param isDead resolves with whether the job is a dead letter
  */
 export function cancelJob(
@@ -39,11 +38,11 @@ export function cancelJob(
       if (outcomeOf(error) === "unknown") unanswered = error;
       throw error;
     });
-  const remove = async ({ version }: Stat, isLocked: boolean): Promise<unknown> => {
+  const remove = async ({ version }: Stat, idleLock: Stat | null): Promise<unknown> => {
     const deletion = op.delete(path, { version });
     // The lock of a backoff goes with its job.
-    if (isLocked) return send([deletion, op.delete(lockPath)]);
-    // kazoo's consumers count no attempts, so only their lock shows that they have started.
+    if (idleLock !== null) return send([deletion, op.delete(lockPath, { version: idleLock.version })]);
+    // The creation fails if a consumer has locked the job meanwhile.
     return send([op.create(lockPath), op.delete(lockPath), deletion]).catch((error) => {
       const isUnlockable = isCode(error, "NONODE", "QUOTAEXCEEDED") && (error as KeeperError).index === 0;
       if (!isUnlockable) throw error;
@@ -59,12 +58,11 @@ export function cancelJob(
         if (await isDead()) return { isCancelled: false, state: "dead" };
         return unanswered === undefined ? { isCancelled: false, state: "finished" } : undefined;
       }
-      const lock = (await readStat(client, lockPath, deadline)) ?? undefined;
-      const state = attemptStateOf(job, lock);
-      if (state === "taken") return { isCancelled: false, state: "running" };
+      const lock = await readStat(client, lockPath, deadline);
+      if (lock?.version === 0) return { isCancelled: false, state: "running" };
       try {
-        await remove(job, lock !== undefined);
-        return { isCancelled: true, state: state === undefined ? "waiting" : "retrying" };
+        await remove(job, lock);
+        return { isCancelled: true, state: job.version === 0 ? "waiting" : "retrying" };
       } catch (error) {
         if (!isCode(error, "NONODE", "NODEEXISTS", "BADVERSION")) throw error;
       }

@@ -41,6 +41,7 @@ export class TakenItem<T = Uint8Array> implements AsyncDisposable {
   #version: number | undefined;
   /** The error of an attempt to consume that may have been applied, until a call has found out. */
   #unanswered: unknown;
+  #isIdle = false;
 
   /** @internal */
   constructor(client: Client, { path, data, value, stat }: Entry<T>, lock: OwnedZnode, options: HoldOptions) {
@@ -131,6 +132,17 @@ export class TakenItem<T = Uint8Array> implements AsyncDisposable {
       if (isCode(error, "NONODE", "BADVERSION") || isInterrupted(this.#client, error)) return false;
       throw error;
     }
+  }
+
+  /**
+   * @internal Sets the lock's version to 1, which tells `cancel` that no attempt will run under this lock. If the write
+   * fails, the job only cannot be cancelled until it is unlocked.
+   */
+  markIdle(): void {
+    if (this.#isIdle || !this.#hold.isHeld) return;
+    this.#isIdle = true;
+    // A retry could reach the next consumer's lock.
+    this.#client.set(this.#hold.path, "", { version: 0, retry: false }).catch(() => {});
   }
 
   /** Unlocks the item without removing it, so that another consumer can take it. */

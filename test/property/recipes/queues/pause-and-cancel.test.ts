@@ -157,6 +157,42 @@ scenario("a cancel spares a job that a consumer without attempts locks at the la
   expect([await cancelled, await item.consume()]).toEqual([{ isCancelled: false, state: "running" }, true]);
 });
 
+scenario("a cancel spares a running job whose ACL has been set", async (a, b) => {
+  const id = await open(b).put(1);
+  await b.zk.setAcl(`${P}/entries/${id}`, parseAcl("world:anyone:cdrwa"));
+  open(a).work(() => a.sleep(5000));
+  await b.sleep(1000);
+  expect(await open(b).cancel(id)).toEqual({ isCancelled: false, state: "running" });
+});
+
+scenario("a cancel spares a failed job that a consumer without attempts has taken", async (a, b) => {
+  const id = await open(b).put(1);
+  const worker = open(a).work(() => Promise.reject(new Error("failed")), { backoff: { initialMs: 50_000 } });
+  worker.on(() => {});
+  await b.sleep(1000);
+  await worker.stop();
+  const item = await new a.recipes.LockingQueue(a.zk, P).take();
+  expect([await open(b).cancel(id), await item.consume()]).toEqual([
+    { isCancelled: false, state: "running" },
+    true,
+  ]);
+});
+
+scenario("a job can be cancelled as soon as it has failed, and in another worker's backoff", async (a, b) => {
+  const ids = [await open(b).put(1), await open(b).put(2)];
+  const fail = () => Promise.reject(new Error("failed"));
+  const slow = { backoff: { initialMs: 50_000 } };
+  const results: unknown[] = [];
+  const worker = open(a).work(fail, slow);
+  worker.on(async ({ id }) => id === ids[0] && results.push(await open(a).cancel(id)));
+  await b.sleep(1000);
+  await worker.stop();
+  open(b).work(fail, slow);
+  await b.sleep(1000);
+  results.push(await open(a).cancel(ids[1]!));
+  expect(results).toEqual(ids.map(() => ({ isCancelled: true, state: "retrying" })));
+});
+
 scenario("a cancel whose reply is lost does not claim that the job has run", async (a) => {
   const id = await open(a).put(1);
   await a.zk.create(`${P}/taken`);
