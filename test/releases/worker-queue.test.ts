@@ -1,12 +1,16 @@
-// During a rolling deployment, the producers and workers of 0.10.0 share a queue with today's.
+// During a rolling deployment, the producers and workers of 0.10.0 share a queue with today's. The last test has a
+// sample of what later releases store.
 import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { inParallel } from "../../src/base/concurrency.ts";
 import type { connect } from "../../src/client/index.ts";
 import { WorkerQueue } from "../../src/recipes/index.ts";
+import { sweepKeys } from "../../src/recipes/queues/key-sweep.ts";
+import { Deadline } from "../../src/recipes/shared/deadline.ts";
 import { startTestServer } from "../../src/testing/index.ts";
 import { QUIET } from "../support/applications.ts";
+import { runMenagerie } from "../support/cli/run-menagerie.ts";
 import { extract } from "../support/release/extract.ts";
 import { bundle } from "../support/repository/bundle.ts";
 import { temporaryDirectory } from "../support/servers/test-server.ts";
@@ -68,4 +72,41 @@ it("today's calls continue with a queue that it has stored", async () => {
   await using _ = newer.work((value) => ran.push(value));
   await newer.drained();
   expect(ran.toSorted()).toEqual(["dead", "delayed", "keyed", "waiting"]);
+});
+
+/** Do not edit: the keys are "dépôt 数据", whose job is delayed, "retried" and "finished". */
+const KEYS_AND_PAUSE = {
+  "entries/entry-100-0000000004": '"retried"',
+  "delayed/entries/entry-100-1800000000000-0000000000": '"delayed"',
+  taken: '{"pausedBy":"digest:ann","pausedAtMs":1799000000000}',
+  "keys/42de1c6959f66b852ff1e92908c359345ad88f8c.key":
+    '{"id":"entry-100-1800000000000-0000000000","keepMs":600000,"finished":0}',
+  "keys/d77623861872492aa355817eb1a567928d3a0b9b.key":
+    '{"id":"entry-100-0000000000","keepMs":600000,"finished":0}',
+  "keys/entry-100-0000000000~entry-100-0000000004.retry":
+    '{"id":"entry-100-0000000004","keepMs":0,"finished":0}',
+  "keys/d2794ec8be5554e670dba9c66fdc537740b04bcc.key":
+    '{"id":"entry-100-0000000002","keepMs":600000,"finished":1}',
+};
+
+it("stored keys and a stored pause keep their effect, and the finished job's key expires", async () => {
+  await using server = await startTestServer();
+  const setUp = await server.connect();
+  for (const [name, data] of Object.entries(KEYS_AND_PAUSE)) await setUp.createAll(`/jobs/${name}`, { data });
+  const { out } = await runMenagerie(["apps", "/jobs", "--json", "--server", server.connectString]);
+  expect(JSON.parse(out).applications[0].paused).toEqual({
+    pausedBy: "digest:ann",
+    pausedAtMs: 1799000000000,
+  });
+  await setUp.close();
+  const idsAfter = async (time: string): Promise<string[]> => {
+    await server.advanceClock(time);
+    await using zk = await server.connect();
+    await sweepKeys(zk, "/jobs", (await zk.exists("/jobs/keys"))!.version, new Deadline("sweeping"));
+    const queue = new WorkerQueue(zk, "/jobs");
+    return await Promise.all(["dépôt 数据", "retried", "finished"].map((key) => queue.put(1, { key })));
+  };
+  const ids = ["entry-100-1800000000000-0000000000", "entry-100-0000000000", "entry-100-0000000002"];
+  expect(await idsAfter("9m")).toEqual(ids);
+  expect(await idsAfter("11m")).toEqual([ids[0], ids[1], "entry-100-0000000001"]);
 });
