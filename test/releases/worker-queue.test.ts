@@ -8,6 +8,7 @@ import type { connect } from "../../src/client/index.ts";
 import { WorkerQueue } from "../../src/recipes/index.ts";
 import { sweepKeys } from "../../src/recipes/queues/key-sweep.ts";
 import { Deadline } from "../../src/recipes/shared/deadline.ts";
+import type { Duration } from "../../src/testing/duration.ts";
 import { startTestServer } from "../../src/testing/index.ts";
 import { QUIET } from "../support/applications.ts";
 import { runMenagerie } from "../support/cli/run-menagerie.ts";
@@ -99,7 +100,7 @@ it("stored keys and a stored pause keep their effect, and the finished job's key
     pausedAtMs: 1799000000000,
   });
   await setUp.close();
-  const idsAfter = async (time: string): Promise<string[]> => {
+  const idsAfter = async (time: Duration): Promise<string[]> => {
     await server.advanceClock(time);
     await using zk = await server.connect();
     await sweepKeys(zk, "/jobs", (await zk.exists("/jobs/keys"))!.version, new Deadline("sweeping"));

@@ -44,6 +44,12 @@ export async function keepSweeping(
   }
 }
 
+/** Sweeps at once, if the queue has keys. */
+export async function sweepNow(client: Client, queue: string, deadline: Deadline): Promise<void> {
+  const keys = await readStat(client, childOf(queue, QUEUE_ZNODES.keys), deadline);
+  if (keys?.numChildren) await sweepKeys(client, queue, keys.version, deadline);
+}
+
 /**
  * Sweeps once, unless another client has begun to since `keys` had this version. Every txn of a sweep increments that
  * version, so a sweep that has stalled cannot act on what it has read before another one.

@@ -3,7 +3,7 @@ import { inParallel } from "../../../src/base/concurrency.ts";
 import { createPrng } from "../../../src/base/prng.ts";
 import { connect } from "../../../src/client/index.ts";
 import { WorkerQueue } from "../../../src/recipes/index.ts";
-import { startTestEnsemble } from "../../../src/testing/index.ts";
+import { startTestEnsemble, startTestServer } from "../../../src/testing/index.ts";
 import { QUIET } from "../../support/applications.ts";
 import { startRequestTap } from "../../support/recipes/request-tap.ts";
 import { IS_FULL_TIER } from "../../support/suites/tiers.ts";
@@ -59,4 +59,21 @@ it(`${JOBS} keyed puts give as many jobs, with lost replies, killed leaders and 
   expect(valueOfJob.size).toBe(JOBS);
   expect(ids.map((id) => valueOfJob.get(id))).toEqual(values);
   expect(losses).toBeGreaterThan(JOBS / 100);
+});
+
+it("advanceClock lets a key expire once its worker has stopped", async () => {
+  await using server = await startTestServer();
+  const put = async () => {
+    await using zk = await server.connect();
+    const queue = new WorkerQueue(zk, "/jobs");
+    const id = await queue.put(1, { key: "order 17" });
+    await using _ = queue.work(() => {});
+    await queue.drained();
+    return id;
+  };
+  const id = await put();
+  await server.advanceClock("5m");
+  expect(await put()).toBe(id);
+  await server.advanceClock("6m");
+  expect(await put()).not.toBe(id);
 });

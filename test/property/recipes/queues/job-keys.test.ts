@@ -134,6 +134,31 @@ keyed("producers remove the records if the consumers know no keys", async (a, b)
   expect(Math.min(...counts.slice(10))).toBeGreaterThanOrEqual(10);
 });
 
+keyed("a program that runs every hour can use the same keys each time", async (a) => {
+  const ran: unknown[] = [];
+  for (const hour of [0, 1, 2]) {
+    const queue = open(a);
+    await Promise.all(["x", "y"].map((key) => queue.put(`${key}${hour}`, { key })));
+    const worker = queue.work((value) => ran.push(value));
+    await queue.drained();
+    await worker.stop();
+    await a.sleep(9 * MINUTE);
+    await queue.put("too early", { key: "x" });
+    await a.sleep(51 * MINUTE);
+  }
+  expect(ran.toSorted()).toEqual(["x0", "x1", "x2", "y0", "y1", "y2"]);
+});
+
+keyed("a key expires although it is the only one that is put, and no worker runs", async (a) => {
+  const queue = open(a);
+  const id = await queue.put(1, KEY);
+  await queue.cancel(id);
+  const startMs = a.nowMs;
+  while ((await queue.put(1, KEY)) === id && a.nowMs - startMs < 60 * MINUTE) await a.sleep(MINUTE);
+  expect(a.nowMs - startMs).toBeGreaterThanOrEqual(10 * MINUTE);
+  expect(a.nowMs - startMs).toBeLessThan(15 * MINUTE);
+});
+
 keyed("a sweep that has stalled does not remove the record of a newer job", async (a, b) => {
   const options = { ...KEY, keepKeyMs: 1000 };
   await open(b).pause();

@@ -150,6 +150,16 @@ export const CASES: CallCases = {
     effects: (observer) => jobs(observer).size(),
     sharesEffect: true,
   },
+  "WorkerQueue.put: with an expired key": {
+    ...calling(jobs, (items, wait) => items.put(1, { ...wait, ...KEY })),
+    async setUp(observer) {
+      await jobs(observer).put(1, { ...KEY, keepKeyMs: 1000 });
+      const worker = jobs(observer).work(() => {});
+      await jobs(observer).drained();
+      await worker.stop();
+      await observer.sleep(120_000);
+    },
+  },
   "WorkerQueue.cancel": {
     ...calling(jobs, async (items, wait) => (await items.cancel(FIRST_ID, wait)).isCancelled),
     async setUp(observer) {
@@ -186,6 +196,14 @@ export const CASES: CallCases = {
     setUp: (observer) => Promise.all([jobs(observer).put(1), jobs(observer).put(2, { delayMs: 900_000 })]),
     prepare(actor) {
       const worker = jobs(actor).work(() => actor.sleep(100), { concurrency: 2 });
+      return { call: (wait) => worker.stop(wait), isRunning: true };
+    },
+  },
+  "QueueWorker.stop: with a key": {
+    setUp: (observer) => jobs(observer).put(1, KEY),
+    async prepare(actor) {
+      const worker = jobs(actor).work(() => {});
+      await jobs(actor).drained();
       return { call: (wait) => worker.stop(wait), isRunning: true };
     },
   },
