@@ -128,6 +128,30 @@ class MergingUpdate<T, D> {
   }
 }
 
+/** A value that a program has written, and what readers get from it. */
+export interface Transformed {
+  readonly input: Shape | undefined;
+  readonly output: Shape | undefined;
+}
+
+/** Finds a part of `next` that is the schema's output for `last`, and that the schema changes again. */
+export function transformedTwice(last: Transformed, next: Transformed, place: Place = []): Place | undefined {
+  const { input, output } = next;
+  if (last.input === undefined || input === undefined || input.print === output?.print) return undefined;
+  const keys = output?.fields ? input.fields?.keys() : output?.elements && input.elements?.keys();
+  if (keys === undefined)
+    return input.print === last.output?.print && input.print !== last.input.print ? place : undefined;
+  for (const key of keys) {
+    const partOf = (whole: Transformed): Transformed => ({
+      input: partAt(whole.input, [key]),
+      output: partAt(whole.output, [key]),
+    });
+    const found = transformedTwice(partOf(last), partOf(next), [...place, key]);
+    if (found !== undefined) return found;
+  }
+  return undefined;
+}
+
 /** Whether any part of `written` is changed both by the first and by the second pass through the schema. */
 function keepsChanging(written: Shape, first: Shape | undefined, second: Shape | undefined): boolean {
   if (first?.print === written.print || first?.print === second?.print) return false;

@@ -5,8 +5,11 @@ import type { InstanceNode } from "./instance-node.ts";
 import { CHANGES, type ServiceChanges, type ServiceInstance } from "./service-instance.ts";
 import { withUpdate } from "./stored-instance.ts";
 
-/** Returns the JSON of an instance. */
-export type InstanceWriter<T> = (instance: ServiceInstance<T>) => string | Promise<string>;
+/** Returns the JSON of an instance. An update passes the instance that it replaces as `last`. */
+export type InstanceWriter<T> = (
+  instance: ServiceInstance<T>,
+  last?: ServiceInstance<T>,
+) => string | Promise<string>;
 
 const FIXED = ["name", "id", "serviceType"] as const;
 
@@ -43,6 +46,7 @@ export class Registration<T = unknown> implements AsyncDisposable {
   /**
    * Updates fields of the instance. The others keep their stored values, such as an operator's `enabled: false`. Its
    * name, id and type cannot be changed.
+   * @throws InvalidDataError if the payload comes from a lookup, and the schema would transform it again
    */
   async update(changes: ServiceChanges<T>, options: WaitOptions = {}): Promise<void> {
     checkNoSurplus("Registration.update", arguments, 2);
@@ -60,7 +64,7 @@ export class Registration<T = unknown> implements AsyncDisposable {
     const fields = Object.fromEntries(defined);
     const write = async (): Promise<void> => {
       const after = { ...this.#instance, ...fields };
-      const json = await deadline.until(Promise.resolve(this.#write(after)));
+      const json = await deadline.until(Promise.resolve(this.#write(after, this.#instance)));
       // A copy has every field, so only its differences are meant.
       const update = { before: this.#json, after: json, named: isCopy ? [] : Object.keys(fields) };
       await node[CHANGE_DATA]((stored) => withUpdate(stored, update), deadline);

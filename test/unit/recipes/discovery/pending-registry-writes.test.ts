@@ -25,7 +25,7 @@ test("a registration shows a pending update after the one before it has ended", 
     completed({ name: "api", address: "a", port: 1, enabled: true }, 0),
     "{}",
     znode,
-    JSON.stringify,
+    (instance) => JSON.stringify(instance),
     async () => {},
   );
   const updates = [registration.update({ port: 2 }), registration.update({ enabled: false })];
