@@ -57,7 +57,7 @@ export function problemText(problem: SettingProblem, advice: SettingAdvice): str
       return `closed the connection before it answered the handshake: it may have no quorum, be read-only${readOnly}, be behind what this client has seen, have too many connections, or expect TLS`;
     }
     case "ROLLED_BACK":
-      return rollbackText(advice);
+      return `lacks data that this client has seen, so the client waits for a server that has it. If the data was deleted or restored on purpose, ${advice.acceptRollback}`;
     case "TLS_EXPECTED":
       return `speaks TLS on this port: ${advice.useTls}, or use the plain port`;
     case "LOGIN_REQUIRED":
@@ -71,9 +71,4 @@ export function problemText(problem: SettingProblem, advice: SettingAdvice): str
     case "REQUEST_TOO_LARGE":
       return `${problem.request} is over the limit of ${problem.limitBytes} bytes (${advice.requestLimit}; the server's is jute.maxbuffer, and it would close the connection): ${problem.isMulti ? advice.splitMulti : "store less in one znode"}, or raise both`;
   }
-}
-
-/** Describes a server that lacks the client's data. The text follows the server's address. */
-export function rollbackText({ acceptRollback }: Pick<SettingAdvice, "acceptRollback">): string {
-  return `lacks data that this client has seen, so the client waits for a server that has it. If the data was deleted or restored on purpose, ${acceptRollback}`;
 }

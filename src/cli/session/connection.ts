@@ -1,10 +1,16 @@
 import { setMaxListeners } from "node:events";
 import type { Log } from "../../base/ports.ts";
-import { rollbackText } from "../../base/setting-problem.ts";
+import {
+  problemText,
+  reasonFor,
+  type SettingAdvice,
+  type SettingProblem,
+} from "../../base/setting-problem.ts";
 import type { Client } from "../../client/client.ts";
 import { isClientWarning } from "../../client/connect.ts";
 import type { ClientState } from "../../client/types.ts";
-import { CallFailure, interrupted, PROPERTY_ADVICE, type ServerReason } from "./failure.ts";
+import { MENAGERIE_WORDING } from "../frame/wording.ts";
+import { CallFailure, interrupted, type ServerReason } from "./failure.ts";
 
 /** Creates a client that connects in the background and reports each failed attempt to `log`. */
 export type OpenClient = (connectString: string, log: Log) => Client;
@@ -21,6 +27,7 @@ export class CommandConnection {
   readonly client: Client;
   readonly #waiting = new Set<() => void>();
   readonly #warn: (text: string) => void;
+  readonly #advice: SettingAdvice;
   /** The latest reasons since the last connection. */
   #failures: ServerReason[] = [];
   #failureCount = 0;
@@ -28,9 +35,16 @@ export class CommandConnection {
 
   /**
    * @param warn is told of a long outage, and of renewed certificates that cannot be used
+   * @param advice how the user changes the settings that a warning names
    * @throws MisuseError if the connect string is invalid
    */
-  constructor(connectString: string, open: OpenClient, warn: (text: string) => void = () => {}) {
+  constructor(
+    connectString: string,
+    open: OpenClient,
+    warn: (text: string) => void = () => {},
+    advice: SettingAdvice = MENAGERIE_WORDING.settings,
+  ) {
+    this.#advice = advice;
     this.#warn = warn;
     this.connectString = connectString;
     this.client = open(connectString, this.#log());
@@ -110,6 +124,14 @@ export class CommandConnection {
     });
   }
 
+  /** The client's warnings name the options of the library, which the user of a command cannot set. */
+  #reworded(message: string, own: SettingProblem | undefined): string {
+    let text = message;
+    for (const problem of [own, ...this.#failures.map((failure) => failure.problem)])
+      if (problem) text = text.replaceAll(reasonFor(problem).message, problemText(problem, this.#advice));
+    return text;
+  }
+
   /** Returns a logger that collects the client's messages about failed connection attempts. */
   #log(): Log {
     const note = (fields: object, message: string): void => {
@@ -119,9 +141,9 @@ export class CommandConnection {
       this.#changed();
     };
     const warn = (fields: object, message: string): void => {
-      const { server, problem }: Partial<ServerReason> = fields;
-      if (problem?.code === "ROLLED_BACK") this.#warn(`${server} ${rollbackText(PROPERTY_ADVICE)}`);
-      else if (isClientWarning(fields)) this.#warn(message);
+      const { problem }: Partial<ServerReason> = fields;
+      if (problem?.code === "ROLLED_BACK" || isClientWarning(fields))
+        this.#warn(this.#reworded(message, problem));
       else note(fields, message);
     };
     const ignore = (): void => undefined;

@@ -4,7 +4,7 @@ import { znodePath } from "../../protocol/argument-schemas.ts";
 import type { Hold } from "../holds/hold.ts";
 import { selfCheckingSignal } from "../holds/self-checking-signal.ts";
 import { aClient } from "../shared/argument-schemas.ts";
-import { type Deadline, startDeadline, type WaitOptions } from "../shared/deadline.ts";
+import { type Deadline, startDeadline, type WaitOptions, withRollback } from "../shared/deadline.ts";
 import { ACQUIRE_AS_STEP, LOCK, Lock, type LockOptions } from "./lock.ts";
 
 const paths: Schema<readonly string[]> = listOf(znodePath, "paths such as /name/name");
@@ -16,6 +16,7 @@ const paths: Schema<readonly string[]> = listOf(znodePath, "paths such as /name/
  * Layout: one {@link Lock} per path.
  */
 export class MultiLock {
+  readonly #client: Client;
   readonly #locks: readonly Lock[];
 
   constructor(client: Client, lockPaths: readonly string[], options: LockOptions = {}) {
@@ -23,6 +24,7 @@ export class MultiLock {
     aClient.check(client, "MultiLock", "client");
     paths.check(lockPaths, "MultiLock", "paths");
     LOCK.validate(options, "MultiLock");
+    this.#client = client;
     this.#locks = [...new Set(lockPaths)].sort().map((path) => new Lock(client, path, options));
   }
 
@@ -59,7 +61,9 @@ export class MultiLock {
       const hasAll = holds.length === this.#locks.length;
       if (hasAll && holds.every((hold) => hold.isHeld)) return new MultiHold(holds);
       // Either a lock is taken, or one was lost while we acquired a later one, in which case we start over.
-      await deadline.until(releaseAll(holds));
+      await deadline
+        .until(releaseAll(holds))
+        .catch((error) => Promise.reject(withRollback(this.#client, error)));
       if (!hasAll) return undefined;
     }
   }

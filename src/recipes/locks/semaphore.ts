@@ -5,7 +5,7 @@ import { childOf } from "../../protocol/path.ts";
 import { Hold } from "../holds/hold.ts";
 import { createOwned } from "../holds/owned-znode.ts";
 import { checkClientAndPath, count } from "../shared/argument-schemas.ts";
-import { type Deadline, startDeadline, type WaitOptions } from "../shared/deadline.ts";
+import { type Deadline, startDeadline, type WaitOptions, withRollback } from "../shared/deadline.ts";
 import { abandonOwned, type OwnedZnode, releaseOwned } from "../shared/deletion.ts";
 import { resumeAfterDenial } from "../shared/denials.ts";
 import { pendingCleanups } from "../shared/pending-cleanups.ts";
@@ -91,7 +91,7 @@ export class Semaphore {
         if (lease !== undefined) return new Hold(this.#client, lease, this.#options);
       } catch (error) {
         // NONODE means that the semaphore's znode was deleted while it was being checked.
-        if (!isSessionExpired(error) && !isCode(error, "NONODE")) throw error;
+        if (!isSessionExpired(error) && !isCode(error, "NONODE")) throw withRollback(this.#client, error);
       }
       await this.#client.when("connected", deadline.options);
     }
@@ -119,7 +119,8 @@ export class Semaphore {
         });
         if (lease !== undefined) return new Hold(this.#client, lease, this.#options);
       } catch (error) {
-        if (!isSessionRenewed(this.#client, error) && !isCode(error, "NONODE")) throw error;
+        if (!isSessionRenewed(this.#client, error) && !isCode(error, "NONODE"))
+          throw withRollback(this.#client, error);
       }
     }
     return undefined;

@@ -3,7 +3,7 @@ import { type CallOptions, type Client, op, type Zxid } from "../../client/index
 import { ignoreCode, isCode } from "../../protocol/is-code.ts";
 import { childOf, sequenceSuffix } from "../../protocol/path.ts";
 import { ownData } from "../shared/argument-schemas.ts";
-import { Deadline, startDeadline, WAIT, type WaitOptions } from "../shared/deadline.ts";
+import { Deadline, startDeadline, WAIT, type WaitOptions, withRollback } from "../shared/deadline.ts";
 import { deleteCurrent } from "../shared/deletion.ts";
 import { pendingCleanups } from "../shared/pending-cleanups.ts";
 import { isClientFull, isSessionRenewed, outcomeOf, retryAcrossSessions } from "../shared/retry.ts";
@@ -106,13 +106,15 @@ export class ItemStore<T> {
   async #create<R>(send: (call: CallOptions) => Promise<R>, deadline: Deadline): Promise<R> {
     const order = this.#putOrder;
     const callNumber = order.nextNumber();
-    if (order.isBlocked) await deadline.until(order.resumed(callNumber));
+    const awaitTurn = (turn: Promise<void>) =>
+      deadline.until(turn).catch((error) => Promise.reject(withRollback(this.#client, error)));
+    if (order.isBlocked) await awaitTurn(order.resumed(callNumber));
     for (;;) {
       try {
         return await sendWrite(this.#client, deadline, send);
       } catch (error) {
-        if (isCode(error, "NONODE")) await deadline.until(order.created(callNumber));
-        else if (isClientFull(error)) await deadline.until(order.resumed(callNumber));
+        if (isCode(error, "NONODE")) await awaitTurn(order.created(callNumber));
+        else if (isClientFull(error)) await awaitTurn(order.resumed(callNumber));
         else if (isCode(error, "NODEEXISTS") && (await this.#isAtEnd(deadline)))
           throw sequenceEndError(this.path);
         else if (!isSessionRenewed(this.#client, error) || outcomeOf(error) === "unknown") throw error;

@@ -12,7 +12,7 @@ import {
   ZooKeeperError,
 } from "../../client/index.ts";
 import { isCode } from "../../protocol/is-code.ts";
-import { Deadline } from "./deadline.ts";
+import { Deadline, withRollback } from "./deadline.ts";
 
 /** Whether the connection broke while the call was in flight, so that it may or may not have been executed. */
 export function isConnectionLost(error: unknown): boolean {
@@ -138,7 +138,8 @@ export async function repeat<T>(
         if (obstacle.wait) await obstacle.wait(error, policy, deadline ?? new Deadline("the call"));
       }
     }
-  } catch (error) {
+  } catch (failure) {
+    const error = policy.acrossSessionsOf ? withRollback(policy.acrossSessionsOf, failure) : failure;
     throw mayBeApplied && error instanceof ZooKeeperError ? error.withOutcome("unknown") : error;
   }
 }

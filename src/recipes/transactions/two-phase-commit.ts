@@ -16,7 +16,7 @@ import { znodeData } from "../../protocol/argument-schemas.ts";
 import { ignoreCode, isCode } from "../../protocol/is-code.ts";
 import { childOf } from "../../protocol/path.ts";
 import { checkClientAndPath, checkNoOptions, znodeName } from "../shared/argument-schemas.ts";
-import { Deadline, startDeadline, type WaitOptions } from "../shared/deadline.ts";
+import { Deadline, startDeadline, type WaitOptions, withRollback } from "../shared/deadline.ts";
 import { deleteSubtree } from "../shared/deletion.ts";
 import { resumeAfterDenial } from "../shared/denials.ts";
 import { report } from "../shared/report.ts";
@@ -170,7 +170,7 @@ export class TwoPhaseCommit {
       if (!(await waitWhileConnected(client, decided, 2 * REPLY_GRACE_MS))) {
         hasRejected = true;
         decided.catch((error) => report(`the decision of ${this.path} was not stored`, error, { client }));
-        throw (limit as ZooKeeperError).withOutcome("unknown");
+        throw withRollback(client, limit as ZooKeeperError).withOutcome("unknown");
       }
     }
     return decided;

@@ -3,11 +3,11 @@ import { queueMicrotask } from "../../base/real-time.ts";
 import type { Updated } from "../../base/values/value-update.ts";
 import { type Client, type Data, type GetResult, MisuseError, type Stat } from "../../client/index.ts";
 import { version, znodeData } from "../../protocol/argument-schemas.ts";
-import { ignoreCode, isCode } from "../../protocol/is-code.ts";
+import { isCode } from "../../protocol/is-code.ts";
 import { checkClientAndPath, ownData } from "../shared/argument-schemas.ts";
 import { isJsonCodec, type ValueCodec } from "../shared/codecs.ts";
 import { retryConflicts } from "../shared/conflicts.ts";
-import { Deadline, startDeadline, type WaitOptions } from "../shared/deadline.ts";
+import { Deadline, startDeadline, type WaitOptions, withRollback } from "../shared/deadline.ts";
 import { followPath } from "../shared/followed-path.ts";
 import { Lifecycle, type Work } from "../shared/lifecycle.ts";
 import { ERRORS, type ErrorOptions } from "../shared/report.ts";
@@ -300,7 +300,9 @@ export class SharedValue<T = Uint8Array, Input = Uninferred<T>> implements Async
   async #create(deadline: Deadline): Promise<void> {
     const data = await deadline.until(Promise.resolve(this.#encoded(this.#initial)));
     const create = () => this.#client.createAll(this.path, { data, ...deadline.options });
-    await deadline.until(retryAcrossSessions(this.#client, create, deadline)).catch(ignoreCode("NODEEXISTS"));
+    await deadline.until(retryAcrossSessions(this.#client, create, deadline)).catch((error) => {
+      if (!isCode(error, "NODEEXISTS")) throw withRollback(this.#client, error);
+    });
   }
 
   /** Writes if the version matches. Resolves with the reason if the write certainly did not happen. */

@@ -72,7 +72,7 @@ export function errorText(code: string, path: string | null | undefined): string
   return WITHOUT_PATH[code] ?? keeperErrorCode(code, path);
 }
 
-const SHELL_WORDING: Wording = {
+export const SHELL_WORDING: Wording = {
   // APIERROR stands for a limit that Apache lacks, so its name would tell nothing.
   headline: (code, path, hint) => errorText(code, path) + (hint && code === "APIERROR" ? `\n${hint}` : ""),
   settings: {

@@ -3,6 +3,7 @@ import type { WatchCallback, WatchKind } from "../../../client/types.ts";
 import type { Watch } from "../../../client/watch.ts";
 import { CommandConnection, type OpenClient } from "../../session/connection.ts";
 import { CallFailure } from "../../session/failure.ts";
+import { SHELL_WORDING } from "../output/error-text.ts";
 import { type ShellEvent, stateEvent, watchEvent } from "../output/event-text.ts";
 import { WatchLedger } from "./watch-ledger.ts";
 
@@ -20,7 +21,7 @@ export class ShellConnection extends CommandConnection {
     print: (event: ShellEvent) => void,
     warn?: (text: string) => void,
   ) {
-    super(connectString, open, warn);
+    super(connectString, open, warn, SHELL_WORDING.settings);
     this.#print = print;
     this.client.on("state", (state) => {
       const event = stateEvent(state);

@@ -52,6 +52,15 @@ export const FAULTS = {
   outage: { inject: offline("loseReply", DEADLINE_MS + 2000), errors: ["DeadlineError"], lateMsMax: 1 },
   /** Outlasts the session and the client's default deadline. */
   longOutage: { inject: offline("loseRequest", 70_000), errors: ["DeadlineError"], lateMsMax: 1 },
+  /** The client waits because its server lacks its data, which every error must say. */
+  rollback: {
+    inject(context) {
+      Object.defineProperty(context.subject.zk, "rollback", { value: new Error("it lacks data") });
+      return offline("loseRequest", DEADLINE_MS + 2000)(context);
+    },
+    errors: ["DeadlineError"],
+    lateMsMax: 1,
+  },
   expiry: {
     inject: ({ server, subject }) =>
       void server.step({ kind: "endSession", session: subject.zk.session!.id }),

@@ -146,6 +146,8 @@ export class CaseRun {
     if (lateMsMax !== undefined && !this.#case.isUnlimited)
       this.#require(subject.nowMs <= startedMs + limitMs + lateMsMax, "it outlasts its deadline");
     const { error } = result;
+    if (error?.name === "DeadlineError" && this.#has("rollback"))
+      this.#require(error.cause !== undefined, `it names no cause: ${error}`);
     if (error !== undefined && !isStarved) {
       const permitted = this.#fault === undefined ? [] : [...errors, ...(this.#case.rejections ?? [])];
       const isUnknowable =
