@@ -69,6 +69,7 @@ function runIfFirst(invocation: Invocation<OnceFlags>, path: string): Promise<nu
             if (typeof result !== "string") return (run = result).hold;
             if (result !== "claimed") throw skipError(new MissedRunError(path, dueMs, result), connection);
             await reportFailure(job, dueMs, invocation, signal);
+            explainSkip(path, invocation);
             return flags.skipExitCode;
           },
           () => {
@@ -96,6 +97,15 @@ function skipError(error: MissedRunError, connection: CommandConnection): CliErr
     [sentenceOf(error), ...(cause ? [cause] : [])].join("\n"),
     HoldExit.notAcquired,
     "SKIPPED",
+  );
+}
+
+/** systemd and Kubernetes report the exit code of a skip as a failure. cron ignores it, but would mail any output. */
+function explainSkip(path: string, { flags, variables, output }: Invocation<OnceFlags>): void {
+  const code = flags.skipExitCode;
+  if (code === 0 || !(variables.JOURNAL_STREAM || variables.KUBERNETES_SERVICE_HOST)) return;
+  output.err(
+    `This run of ${printable(path)} has already been claimed. If exit code ${code} is reported as a failure, pass --skip-exit-code 0, or give the systemd service SuccessExitStatus=${code}.\n`,
   );
 }
 

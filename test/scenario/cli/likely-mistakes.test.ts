@@ -70,12 +70,12 @@ test.each([`acl set ROOT digest:bob:${"A".repeat(27)}=:r`, "find ROOT --larger-t
   },
 );
 
-test("create warns of redirected input only if it has no data", async () => {
+test("create refuses redirected input only if it has no data", async () => {
   const root = await world.plant();
   const create = (...args: string[]) =>
     runMenagerie(["create", ...args], { variables: variables(), isInputRedirected: () => true });
-  expect(await create(`${root}/a`)).toMatchObject({ code: 0, err: expect.stringContaining("--file -") });
-  expect(await create(`${root}/b`, "")).toMatchObject({ code: 0, err: "" });
+  expect(await create(`${root}/a`)).toMatchObject({ code: 1, err: expect.stringContaining("--file -") });
+  expect(await create(`${root}/a`, "")).toMatchObject({ code: 0, err: "" });
 });
 
 test.each([

@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import { ScheduledJob } from "../../../src/recipes/index.ts";
 import { startTestServer, type TestServer } from "../../../src/testing/index.ts";
+import { runMenagerie } from "../../support/cli/run-menagerie.ts";
 import { RunningProgram } from "../../support/processes/running-program.ts";
 import { until } from "../../support/until.ts";
 
@@ -46,3 +47,23 @@ test("a run is skipped while the previous one lasts, and a signal reaches the co
   expect(await running.end("SIGTERM")).toBe(143);
   expect(await job.lastRun()).toMatchObject({ outcome: "failed", error: "exit code 143" });
 });
+
+test.each([
+  [{ JOURNAL_STREAM: "8:1" }, [], 77, true],
+  [{ KUBERNETES_SERVICE_HOST: "kubernetes.invalid" }, [], 77, true],
+  [{ JOURNAL_STREAM: "8:1" }, ["--skip-exit-code", "0"], 0, false],
+  [{}, [], 77, false],
+])(
+  "with %j and %j, a skip exits with %i, and explains that: %s",
+  async (variables, more, exitCode, explains) => {
+    await using server = await startTestServer();
+    const periodMs = 365 * 86_400_000;
+    await new ScheduledJob(await server.connect(), "/job").run(
+      Date.now() - (Date.now() % periodMs),
+      () => {},
+    );
+    const flags = ["--server", server.connectString, "--period", "365d", ...more];
+    const { code, err } = await runMenagerie(["once", "/job", ...flags, "--", "false"], { variables });
+    expect([code, err]).toEqual([exitCode, explains ? expect.stringMatching(/SuccessExitStatus=77/) : ""]);
+  },
+);

@@ -17,7 +17,6 @@ import { withProgressBar } from "../../print/progress-bar.ts";
 import { statJson } from "../../print/stat-text.ts";
 import { CallFailure, nextSteps } from "../../session/failure.ts";
 import { withSession } from "../../session/with-session.ts";
-import { warn } from "./follow-session.ts";
 
 export interface SetFlags extends SessionFlags {
   readonly file?: string;
@@ -95,7 +94,7 @@ export async function create(invocation: Invocation<CreateFlags>): Promise<numbe
   const { args, flags } = invocation;
   const data = (await dataOf(invocation)) ?? null;
   if (data === null && invocation.isInputRedirected?.())
-    warn(invocation, "Warning: the znode gets no data. To store standard input, use --file -.");
+    throw new CliError('To store standard input, write --file -. To store no data, give "" as the argument.');
   return withSession(invocation, async (context) => {
     const path = args[0]!;
     checkPath(path, flags.sequential ? "sequential" : "path");
