@@ -28,8 +28,9 @@ export async function* walkZxids(context: QueryContext, zxids: readonly Zxid[]):
   for (const zxid of zxids) {
     trees.push(trees[zxids.indexOf(zxid)] ?? (await replayAt(archive, held, zxid, zxid)).tree);
   }
-  // The rules are in no list of children.
-  const visits = focus?.visits ?? ((path: string) => path !== RULES_PATH);
+  // The rules are in no list of children. Only the undo of an operation that has changed them has to mention them.
+  const visits = (path: string): boolean =>
+    (path !== RULES_PATH || focus?.isOperation === true) && (focus?.visits(path) ?? true);
   const pending = [scope];
   while (pending.length > 0) {
     const { path, depth } = pending.pop()!;
