@@ -15,6 +15,7 @@ import {
   activityOf,
   findingsOf,
   KIND_NAMES,
+  NO_OWNERS,
   pauseText,
   problemsFirst,
   stateOf,
@@ -82,7 +83,9 @@ export function tablesOf({
       case "partitions":
         return [
           workerTable(workers),
-          ...(partitions?.length ? [partitionTable(application, partitions)] : []),
+          ...(partitions?.length || workers.length === 0
+            ? [partitionTable(application, partitions ?? [])]
+            : []),
         ];
       case "job":
         return [jobTable([application])];
@@ -163,7 +166,11 @@ function partitionTable(group: GroupApplication, partitions: readonly GroupParti
   const rankOf = ({ isFailing, owner }: GroupPartition): number => (isFailing ? 0 : owner === null ? 1 : 2);
   return {
     title: "Partitions",
-    summary: `${plural(group.partitions, "partition")}, ${count(group.unowned)} without an owner`,
+    summary:
+      group.partitions === 0
+        ? ""
+        : `${plural(group.partitions, "partition")}, ${count(group.unowned)} without an owner`,
+    empty: NO_OWNERS,
     columns: ["Partition", "State", "Client", "Fencing token", "Since"],
     total: partitions.length,
     rows: partitions

@@ -1,6 +1,6 @@
 import { PATHS_MAX } from "../../src/dashboard/shared/api.ts";
 import { count, plural } from "../values/format.ts";
-import { isKafkaRoot } from "./kafka-brokers.ts";
+import { isKafkaRoot, isMigrating, MIGRATION_NOTE } from "./kafka-brokers.ts";
 import {
   type Cell,
   first,
@@ -39,15 +39,24 @@ export const kafkaTopics: ZnodeViewer = {
   intervalMs: 10_000,
   matches: (place) => PLACE.test(place.path) || isKafkaRoot(place),
   async load({ path }, reader) {
-    const brokers = `${path.replace(PLACE, "").replace(/\/$/, "")}/brokers`;
+    const root = path.replace(PLACE, "").replace(/\/$/, "");
+    const brokers = `${root}/brokers`;
     const one = PLACE.exec(path)?.[1];
     const names = one === undefined ? await reader.children(`${brokers}/topics`) : [one];
-    const topics = await readTopics(brokers, names.slice(0, TOPICS_MAX), reader);
-    return one === undefined ? topicTable(topics, names.length) : partitionTable(topics[0]?.partitions ?? []);
+    const inMigration = await isMigrating(root, reader);
+    const topics = await readTopics(brokers, names.slice(0, TOPICS_MAX), reader, inMigration);
+    const table =
+      one === undefined ? topicTable(topics, names.length) : partitionTable(topics[0]?.partitions ?? []);
+    return inMigration ? { ...table, summary: `${table.summary}. ${MIGRATION_NOTE}` } : table;
   },
 };
 
-async function readTopics(brokers: string, names: readonly string[], reader: Reader): Promise<Topic[]> {
+async function readTopics(
+  brokers: string,
+  names: readonly string[],
+  reader: Reader,
+  inMigration: boolean,
+): Promise<Topic[]> {
   const readAll = async (paths: readonly string[]): Promise<ViewerZnode[]> => {
     const znodes: ViewerZnode[] = [];
     for (let at = 0; at < paths.length; at += PATHS_MAX)
@@ -65,9 +74,9 @@ async function readTopics(brokers: string, names: readonly string[], reader: Rea
   const states = new Map(
     (await readAll(paths.slice(0, PARTITIONS_MAX))).map(({ name, json }) => [name, json]),
   );
-  // When the last broker stops, no controller is left to update the states.
+  // When the last broker stops, no controller is left to update the states. One in KRaft mode outlasts the brokers.
   const isUp = (broker: number): boolean =>
-    broker >= 0 && (registry === undefined || live.includes(String(broker)));
+    broker >= 0 && (inMigration || registry === undefined || live.includes(String(broker)));
   return znodes.map((znode) => ({
     znode,
     partitions: assigned(znode).map(([id, replicas]): Partition => {
@@ -76,7 +85,9 @@ async function readTopics(brokers: string, names: readonly string[], reader: Rea
       // Kafka writes no state for a partition that has never had a running replica.
       if (leader === undefined) return { ...known, state: replicas.some(isUp) ? "Unknown" : "Offline" };
       if (!isUp(leader)) return { ...known, state: "Offline" };
-      return { ...known, state: known.isr.length < replicas.length ? "Under-replicated" : "In sync" };
+      // Kafka does not count a replica that a reassignment is still adding.
+      const expected = replicas.length - (znode.json.adding_replicas?.[id]?.length ?? 0);
+      return { ...known, state: known.isr.length < expected ? "Under-replicated" : "In sync" };
     }),
   }));
 }
@@ -117,19 +128,18 @@ function topicTable(topics: readonly Topic[], total: number): ViewerTable {
 }
 
 function partitionTable(partitions: readonly Partition[]): ViewerTable {
+  // The partitions come in the order of their ids, which the sort keeps within a state.
   const shown = first(partitions.toSorted((a, b) => STATES.indexOf(a.state) - STATES.indexOf(b.state)));
   return {
     summary: plural(partitions.length, "partition") + problemIn(partitions),
     columns: ["Partition", "State", "Leader", "Replicas", "In sync"],
     total: partitions.length,
-    rows: shown
-      .sort((a, b) => Number(a.id) - Number(b.id))
-      .map(({ id, state, leader, replicas, isr }) => [
-        id,
-        { text: state, tone: TONES[state] },
-        String(leader ?? ""),
-        replicas.join(", "),
-        isr.join(", "),
-      ]),
+    rows: shown.map(({ id, state, leader, replicas, isr }) => [
+      id,
+      { text: state, tone: TONES[state] },
+      String(leader ?? ""),
+      replicas.join(", "),
+      isr.join(", "),
+    ]),
   };
 }

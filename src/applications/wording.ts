@@ -17,6 +17,9 @@ export const KIND_NAMES: Readonly<Record<Application["kind"], string>> = {
   service: "Service",
 };
 
+/** The workers of a group list its partitions, so their names are unknown once the last list has been deleted. */
+export const NO_OWNERS = "No partition has an owner";
+
 /** Worst first. */
 const STATES = ["Problem", "Unknown", "Warning", "OK"] as const;
 export type ApplicationState = (typeof STATES)[number];
@@ -69,6 +72,7 @@ export function activityOf(application: Application, nowMs: number): string {
     }
     case "partitions": {
       const { workers, partitions } = application;
+      if (workers + partitions === 0 && hasProblem("no-workers")) return NO_OWNERS;
       const counts = [
         ...(hasProblem("no-workers") ? [] : [amount(workers, "worker")]),
         ...(workers + partitions > 0 ? [amount(partitions, "partition")] : []),

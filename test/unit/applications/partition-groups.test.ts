@@ -1,4 +1,6 @@
 import { expect, test } from "vitest";
+import { tablesOf } from "../../../dashboard-ui/viewers/application-tables.ts";
+import { activityOf } from "../../../src/applications/wording.ts";
 import { beforeCall } from "../../support/clients/before-call.ts";
 import { many, storedApplications } from "../../support/stored-applications.ts";
 
@@ -38,6 +40,12 @@ test("a group without workers has the partitions of its abandoned lists", async 
     unowned: 2,
     problems: [{ code: "no-workers" }, { code: "unowned-partitions" }],
   });
+});
+
+test("a group whose lists have been deleted says that no partition has an owner", async () => {
+  const group = await detail(await store({ assignments: "", workers: "", owners: "" }));
+  expect(activityOf(group.application, 0)).toBe("No partition has an owner");
+  expect(tablesOf(group)[1]).toMatchObject({ title: "Partitions", empty: "No partition has an owner" });
 });
 
 test("a worker that leaves during the reading is omitted", async () => {

@@ -1,20 +1,26 @@
 import { expect, test } from "vitest";
 import { clickHouseReplicas } from "../../../../dashboard-ui/viewers/clickhouse-replicas.ts";
 import { VIEWERS } from "../../../../dashboard-ui/viewers/index.ts";
+import { kafkaBrokers } from "../../../../dashboard-ui/viewers/kafka-brokers.ts";
 import { kafkaTopics } from "../../../../dashboard-ui/viewers/kafka-topics.ts";
 import { solrCollections } from "../../../../dashboard-ui/viewers/solr-collections.ts";
-import type { Reader, ViewerZnode, ZnodeViewer } from "../../../../dashboard-ui/viewers/viewer.ts";
+import type {
+  Reader,
+  ViewerTable,
+  ViewerZnode,
+  ZnodeViewer,
+} from "../../../../dashboard-ui/viewers/viewer.ts";
 
 /**
- * The rows that a viewer shows at `path`, each as one line of text.
+ * The table that a viewer shows at `path`.
  * `tree` holds text or JSON by path, in the order of creation.
  * A text such as `0xa` also names the znode's owner.
  */
-async function rowsOf(
+async function tableOf(
   viewer: ZnodeViewer,
   path: string,
   tree: Record<string, string | object>,
-): Promise<string[]> {
+): Promise<ViewerTable | undefined> {
   const namesBelow = (parent: string): string[] => {
     const below = Object.keys(tree).filter((each) => each.startsWith(`${parent}/`));
     return [...new Set(below.map((each) => each.slice(parent.length + 1).split("/")[0]!))].sort();
@@ -43,8 +49,12 @@ async function rowsOf(
     read: async (parent, names) => names.flatMap((name) => znodeAt(`${parent}/${name}`, name)),
   };
   const place = { path, children: namesBelow(path) };
-  if (!viewer.matches(place)) return [];
-  return (await viewer.load(place, reader)).rows.map((row) =>
+  return viewer.matches(place) ? viewer.load(place, reader) : undefined;
+}
+
+/** The rows of that table, each as one line of text. */
+async function rowsOf(...place: Parameters<typeof tableOf>): Promise<string[]> {
+  return ((await tableOf(...place))?.rows ?? []).map((row) =>
     row
       .flatMap((cell) => (typeof cell === "string" ? cell : "text" in cell ? cell.text : []))
       .join(" ")
@@ -95,6 +105,58 @@ test("Kafka: topics with offline or under-replicated partitions come first, howe
     "x Under-replicated 1 2 0 1",
     "a0 In sync 1 1 0 0",
   ]);
+});
+
+/** A cluster without registered brokers, whose only topic has these partitions. */
+function kafkaTree(topic: object, states: readonly object[]) {
+  return {
+    "/k/brokers/ids": "",
+    "/k/brokers/topics/t": topic,
+    ...Object.fromEntries(states.map((state, id) => [`/k/brokers/topics/t/partitions/${id}/state`, state])),
+  };
+}
+
+const KAFKA_BROKERS = Object.fromEntries([1, 2, 3].map((id) => [`/k/brokers/ids/${id}`, ""]));
+
+test.each([
+  [{ brokerid: 3000, kraftControllerEpoch: 4 }, "0 In sync 1 1, 2 1, 2", true],
+  [{ brokerid: 1, kraftControllerEpoch: -1 }, "0 Offline  1, 2", false],
+  [{ brokerid: 1 }, "0 Offline  1, 2", false],
+])("Kafka: without registered brokers, the controller %j means %s", async (controller, row, isNamed) => {
+  const tree = {
+    ...kafkaTree({ partitions: { 0: [1, 2], 1: [3] } }, [
+      { leader: 1, isr: [1, 2] },
+      { leader: -1, isr: [3] },
+    ]),
+    "/k/controller": controller,
+  };
+  expect((await rowsOf(kafkaTopics, "/k/brokers/topics/t", tree)).sort()).toEqual([
+    row,
+    expect.stringMatching(/^1 Offline/),
+  ]);
+  for (const viewer of [kafkaBrokers, kafkaTopics])
+    expect((await tableOf(viewer, "/k/brokers", tree))!.summary.includes("KRaft")).toBe(isNamed);
+});
+
+test.each([
+  [[1, 2], "In sync"],
+  [[1], "Under-replicated"],
+])("Kafka: a partition that is gaining a replica, with %j in sync, is %s", async (isr, state) => {
+  const topic = { partitions: { 0: [3, 2, 1] }, adding_replicas: { 0: [3] }, removing_replicas: { 0: [1] } };
+  const tree = { ...kafkaTree(topic, [{ leader: 1, isr }]), ...KAFKA_BROKERS };
+  expect(await rowsOf(kafkaTopics, "/k/brokers/topics/t", tree)).toEqual([
+    `0 ${state} 1 3, 2, 1 ${isr.join(", ")}`,
+  ]);
+});
+
+test("Kafka: a topic's partitions with problems come first, and the others in the order of their ids", async () => {
+  const states = Array.from({ length: 120 }, (_, id) => ({ leader: 1, isr: id === 110 ? [1] : [1, 2] }));
+  const partitions = Object.fromEntries(states.map((_, id) => [id, [1, 2]]));
+  const rows = await rowsOf(kafkaTopics, "/k/brokers/topics/t", {
+    ...kafkaTree({ partitions }, states),
+    ...KAFKA_BROKERS,
+  });
+  expect(rows.slice(0, 4).map((row) => Number.parseInt(row, 10))).toEqual([110, 0, 1, 2]);
 });
 
 function solrTree(shardState: string) {
