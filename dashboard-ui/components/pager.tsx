@@ -18,8 +18,18 @@ export function Pager({
 }) {
   const last = lastPageOf(rows);
   if (last === 1) return null;
+  const turn = (button: HTMLElement, target: number): void => {
+    onChange(target);
+    const card = button.closest(".card");
+    card?.querySelector<HTMLElement>(".scroller")?.focus({ preventScroll: true });
+    card?.scrollIntoView();
+  };
   const button = (label: string, target: number) => (
-    <button type="button" disabled={target < 1 || target > last} onClick={() => onChange(target)}>
+    <button
+      type="button"
+      disabled={target < 1 || target > last}
+      onClick={({ currentTarget }) => turn(currentTarget, target)}
+    >
       {label}
     </button>
   );

@@ -25,6 +25,17 @@ const sessionsOf = (rows: ViewerTable["rows"]): string[] => [
   ...new Set(rows.flatMap((row) => row.flatMap((cell) => sessionOf(cell) ?? []))),
 ];
 
+/** A row is identified by its first link, so that a focused link never comes to stand for another row. */
+function keyed(rows: ViewerTable["rows"]) {
+  const seen = new Map<unknown, number>();
+  return rows.map((row) => {
+    const paths = row.flatMap((cell) => (typeof cell === "object" && "path" in cell ? cell.path : []));
+    const name = paths[0] ?? sessionsOf([row])[0];
+    seen.set(name, (seen.get(name) ?? 0) + 1);
+    return { key: `${seen.get(name)} ${name}`, row };
+  });
+}
+
 /** The place of a table that is still loading. */
 export function LoadingCard() {
   return (
@@ -67,8 +78,8 @@ export function TableCard(props: { title: string; table: ViewerTable; actions?: 
         <Empty icon="info" title={table.empty ?? "None"} />
       ) : (
         <SortedTable label={title} columns={table.columns} sort={sort}>
-          {shown.map((row, index) => (
-            <tr key={index} class="viewer">
+          {keyed(shown).map(({ key, row }) => (
+            <tr key={key} class="viewer">
               <Cells
                 columns={table.columns}
                 row={markDisconnected(row, disconnected.value)}

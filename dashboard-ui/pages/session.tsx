@@ -87,11 +87,16 @@ function Detail({ detail }: { detail: SessionDetail }) {
   const expiry = lastConnection ? `, about ${duration(lastConnection.timeoutMs)} after its last packet` : "";
   const waits = (list: readonly Wait[]) =>
     list.map(({ session, address, path }) => (
-      <>
+      <li key={`${session} ${path}`}>
         <SessionLink id={session} address={address} /> <span class="muted">at</span> <PathLink path={path} />
-      </>
+      </li>
     ));
-  const links = (paths: readonly string[]) => paths.map((path) => <PathLink key={path} path={path} />);
+  const links = (paths: readonly string[]) =>
+    paths.map((path) => (
+      <li key={path}>
+        <PathLink path={path} />
+      </li>
+    ));
   return (
     <>
       {connection ? (
@@ -143,10 +148,10 @@ function Detail({ detail }: { detail: SessionDetail }) {
             total={summary.leads + summary.standsBy}
             none=""
             items={detail.elections.map(({ path, isLeader }) => (
-              <>
+              <li key={path}>
                 <Badge tone={isLeader ? "good" : "plain"}>{isLeader ? "Leader" : "Standby"}</Badge>{" "}
                 <PathLink path={path} />
-              </>
+              </li>
             ))}
           />
         )}
@@ -170,9 +175,7 @@ function List({
   return (
     <Card title={title} note={count(total)}>
       <ul class="list">
-        {items.map((item, index) => (
-          <li key={index}>{item}</li>
-        ))}
+        {items}
         {!total && <li class="muted">{total === null ? "Not reported by the servers." : none}</li>}
         {hidden > 0 && (
           <li class="muted">{count(hidden)} not shown, because of ACLs or the length of the list.</li>

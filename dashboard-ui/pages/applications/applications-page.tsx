@@ -10,6 +10,7 @@ import { LoadingCard, TableCard } from "../../components/table-card.tsx";
 import { hrefOf, route } from "../../state/route.ts";
 import { reloadAll } from "../../state/use-poll.ts";
 import { timeOfDay } from "../../values/format.ts";
+import { validatePath } from "../../values/paths.ts";
 import { listTable } from "../../viewers/application-tables.ts";
 import { KnownApplications } from "../known-applications.tsx";
 import { ApplicationCards } from "./application-cards.tsx";
@@ -105,14 +106,18 @@ function ThresholdsButton() {
 
 function SearchBelow() {
   const typed = useSignal("");
+  const problem = useSignal<string | undefined>(undefined);
   const submit = (event: Event): void => {
     event.preventDefault();
-    location.hash = hrefOf("applications", `/${typed.value.trim()}`.replace(/\/+/g, "/"));
+    const path = `/${typed.value.trim().split("/").filter(Boolean).join("/")}`;
+    problem.value = validatePath(path);
+    if (problem.value === undefined) location.hash = hrefOf("applications", path);
   };
   return (
     <form class="search-below" onSubmit={submit}>
       <Filter label="Search below a path" text={typed} />
       <button type="submit">Search</button>
+      {problem.value && <Notice tone="bad">{`This path is invalid: ${problem.value}.`}</Notice>}
     </form>
   );
 }

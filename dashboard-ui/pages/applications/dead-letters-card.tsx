@@ -75,7 +75,11 @@ function Letters({ queue }: { queue: string }) {
       note={value && plural(value.total, "job")}
       actions={isWritable.value && !!value?.total && buttons()}
     >
-      {result.value && <Notice tone="good">{result.value}</Notice>}
+      {result.value && (
+        <div class="outcome">
+          <Notice tone="good">{result.value}</Notice>
+        </div>
+      )}
       {failure && value && <Notice tone="warn">{`This may be out of date. ${failure.message}`}</Notice>}
       {value?.coverage.isComplete === false && (
         <Notice tone="warn">{gapsOf(value.coverage).join(" ")}</Notice>

@@ -1,14 +1,16 @@
 import { signal, useSignal } from "@preact/signals";
 import { useEffect, useRef } from "preact/hooks";
-import type { DeadLetterRow } from "../../../src/applications/types.ts";
+import type { DeadLetterRow, RepairCounts } from "../../../src/applications/types.ts";
 import { repairText } from "../../../src/applications/wording.ts";
 import { type Failure, PATHS_MAX } from "../../../src/dashboard/shared/api.ts";
 import { Dialog } from "../../components/dialog.tsx";
+import { Facts } from "../../components/layout.tsx";
 import { Text } from "../../components/links.tsx";
 import { Loading, Notice } from "../../components/states.tsx";
-import { CallError, call, failureOf } from "../../state/api.ts";
+import { CallError, call, failureOf, isUnanswered } from "../../state/api.ts";
 import { isSigningIn, mayWrite } from "../../state/visitor.ts";
 import { count, plural } from "../../values/format.ts";
+import { visibleStart } from "../../values/visible.ts";
 
 export interface RepairRequest {
   readonly queue: string;
@@ -39,10 +41,11 @@ export function RepairDialog({ request, onDone }: { request: RepairRequest; onDo
   const ids = useSignal<readonly string[] | undefined>(letter && [letter.id]);
   const problem = useSignal("");
   const handled = useSignal(0);
-  const counts = useRef({ done: 0, missing: 0 }).current;
+  const counts = useRef({ done: 0, missing: 0, unanswered: 0 }).current;
+  const isRepeated = useRef(false);
   const denial = useRef<Failure | undefined>(undefined);
   const errorOf = (failure: Failure): CallError =>
-    new CallError({ ...failure, message: `${failure.message} ${repairText(action, counts)}` });
+    new CallError({ ...failure, message: `${failure.message} ${outcomeText(action, counts)}` });
   useEffect(() => {
     if (letter !== undefined) return;
     call("deadLetterIds", { path }).then(
@@ -50,19 +53,28 @@ export function RepairDialog({ request, onDone }: { request: RepairRequest; onDo
       (error) => (problem.value = failureOf(error).message),
     );
   }, []);
-  const repair = async (closed: AbortSignal) => {
-    while (handled.value < ids.value!.length && !closed.aborted) {
+  const repair = async (stop: AbortSignal) => {
+    while (handled.value < ids.value!.length) {
+      if (stop.aborted) throw errorOf(failureOf(stop.reason));
       const batch = ids.value!.slice(handled.value, handled.value + PATHS_MAX);
-      const { done, missing, failure } = await call("repair", { path, action, ids: batch });
+      const { done, missing, failure } = await call("repair", { path, action, ids: batch }).catch((error) => {
+        isRepeated.current ||= isUnanswered(failureOf(error));
+        throw error;
+      });
       counts.done += done;
       // A denial may concern only one letter, so it must not keep the later batches from being repaired.
       if (failure?.code === "NOAUTH") denial.current ??= failure;
-      else if (failure) throw errorOf(failure);
-      counts.missing += missing;
+      else if (failure) {
+        isRepeated.current = true;
+        throw errorOf(failure);
+      }
+      if (isRepeated.current) counts.unanswered += missing;
+      else counts.missing += missing;
+      isRepeated.current = false;
       handled.value += batch.length;
     }
     if (denial.current) throw errorOf(denial.current);
-    onDone(repairText(action, counts));
+    onDone(outcomeText(action, counts));
     return "close" as const;
   };
   const verb = action === "retry" ? "Retry" : "Discard";
@@ -73,15 +85,20 @@ export function RepairDialog({ request, onDone }: { request: RepairRequest; onDo
       path={path}
       action={verb}
       isDangerous={action === "discard"}
+      isOperation={letter === undefined}
       isDisabled={!ids.value?.length}
       onSubmit={repair}
       onClose={closeRepair}
     >
       {problem.value ? <Notice tone="bad">{problem.value}</Notice> : ids.value === undefined && <Loading />}
       {letter && (
-        <p class="path">
-          <Text>{letter.data ?? letter.id}</Text>
-        </p>
+        <Facts
+          facts={{
+            Id: <Text>{letter.id}</Text>,
+            Data: letter.data ? <Text>{visibleStart(letter.data)}</Text> : null,
+            Error: <Text>{visibleStart(letter.error)}</Text>,
+          }}
+        />
       )}
       <p>
         {action === "retry"
@@ -92,4 +109,13 @@ export function RepairDialog({ request, onDone }: { request: RepairRequest; onDo
       {handled.value > 0 && counts.done > 0 && <p class="hint">{count(counts.done)} done so far</p>}
     </Dialog>
   );
+}
+
+/** Dead letters that a repeated request finds missing were probably repaired by the request before it. */
+function outcomeText(action: RepairRequest["action"], counts: RepairCounts & { unanswered: number }): string {
+  const { done, missing, unanswered } = counts;
+  const text = repairText(action, { done: done + unanswered, missing });
+  return unanswered === 0
+    ? text
+    : `${text} For ${count(unanswered)} of them the reply was lost, and they are no longer there.`;
 }
