@@ -4,6 +4,7 @@ import { HealthBadge, HealthBanner, OfflineNotice } from "./components/health.ts
 import { Icon } from "./components/icon.tsx";
 import { Page } from "./components/layout.tsx";
 import { Text } from "./components/links.tsx";
+import { SignInEnded } from "./components/sign-in-ended.tsx";
 import { Empty, Notice } from "./components/states.tsx";
 import { ApplicationsPage } from "./pages/applications/applications-page.tsx";
 import { ConfigurationPage } from "./pages/configuration.tsx";
@@ -14,13 +15,20 @@ import { OverviewPage } from "./pages/overview.tsx";
 import { RulesPage } from "./pages/rules.tsx";
 import { SessionsPage } from "./pages/sessions.tsx";
 import { TrafficPage } from "./pages/traffic.tsx";
-import { TreePage } from "./pages/tree/tree-page.tsx";
-import { token } from "./state/api.ts";
+import { isTreeHidden, TreePage } from "./pages/tree/tree-page.tsx";
 import { useHealthPoll } from "./state/health.ts";
 import { hrefOf, route } from "./state/route.ts";
 import { isDark, toggleTheme } from "./state/theme.ts";
 import { usePoll } from "./state/use-poll.ts";
-import { about, hasSignOutFailed, isSigningIn, refreshVisitor, signOut } from "./state/visitor.ts";
+import {
+  about,
+  becomeVisitor,
+  hasSignOutFailed,
+  isSigningIn,
+  pageKey,
+  refreshVisitor,
+  signOut,
+} from "./state/visitor.ts";
 
 const PAGES = [
   { name: "overview", title: "Overview", View: OverviewPage },
@@ -37,7 +45,7 @@ const PAGES = [
 /** The frame around all pages. */
 export function App() {
   const page = PAGES.find(({ name }) => name === route.value.page);
-  const { failure } = usePoll(refreshVisitor, 3000, [token.value]);
+  const { failure } = usePoll(refreshVisitor, 3000);
   useHealthPoll(page?.name === "overview");
   useEffect(() => {
     scrollTo(0, 0);
@@ -70,8 +78,12 @@ export function App() {
           <Notice tone="bad">The sign-out failed, so you are still signed in. Press Sign out again.</Notice>
         )}
         {page?.name !== "overview" && failure === undefined && <HealthBanner />}
-        {/* A new token remounts the page, so that nothing stays that only the previous user may read. */}
-        <Guarded key={`${page?.name} ${token.value}`}>
+        <SignInEnded>
+          <button type="button" onClick={becomeVisitor}>
+            Continue as a visitor
+          </button>
+        </SignInEnded>
+        <Guarded key={`${page?.name} ${pageKey.value}`}>
           {page ? (
             <page.View />
           ) : (
@@ -133,5 +145,10 @@ function Guarded({ children }: { children: ComponentChildren }) {
 function focusSearch(event: KeyboardEvent): void {
   if (event.key !== "/" || (event.target as Element).closest("input, textarea, dialog")) return;
   event.preventDefault();
-  document.querySelector<HTMLElement>("input[type=search]")?.focus();
+  const focus = (): void => document.querySelector<HTMLElement>("input[type=search]")?.focus();
+  if (route.value.page !== "tree" || !isTreeHidden.value) focus();
+  else {
+    isTreeHidden.value = false;
+    requestAnimationFrame(focus);
+  }
 }

@@ -1,9 +1,13 @@
 import { useSignal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
-import { useLayoutEffect, useMemo, useRef } from "preact/hooks";
-import { failureOf } from "../state/api.ts";
+import { useLayoutEffect, useRef } from "preact/hooks";
+import type { Failure } from "../../src/dashboard/shared/api.ts";
+import { failureOf, isUnanswered, STOPPED } from "../state/api.ts";
+import { guardRoute } from "../state/route.ts";
 import { reloadAll } from "../state/use-poll.ts";
+import { isSigningIn } from "../state/visitor.ts";
 import { Path } from "./links.tsx";
+import { SignInEnded } from "./sign-in-ended.tsx";
 import { Notice } from "./states.tsx";
 
 interface DialogProps {
@@ -14,39 +18,106 @@ interface DialogProps {
   isDangerous?: boolean;
   isDisabled?: boolean;
   isWide?: boolean;
-  /** The dialog shows what this throws. `closed` is aborted when the visitor closes the dialog. */
-  onSubmit(closed: AbortSignal): Promise<"close" | "stay">;
+  /** Whether closing would lose the visitor's work. By default it would once they have typed something. */
+  hasDraft?: boolean;
+  /** Whether `onSubmit` makes many writes. It is then stopped only after a question, and the dialog stays open. */
+  isOperation?: boolean;
+  /** The dialog shows what this throws. `stop` is aborted when the visitor stops the operation or closes the dialog. */
+  onSubmit(stop: AbortSignal): Promise<"close" | "stay">;
+  /** Called once, also if the page removes the dialog, so that its request cannot open it again. */
   onClose(): void;
   children: ComponentChildren;
 }
 
-/** A modal form. The browser keeps the focus inside it, closes it on Escape, and gives the focus back. */
+const QUESTIONS = {
+  operation: {
+    text: "Stop the operation? The changes that it has made so far stay.",
+    no: "Keep running",
+    yes: "Stop",
+  },
+  draft: { text: "Discard what you have entered?", no: "Keep editing", yes: "Discard" },
+} as const;
+
+/** The rejections that a change meets if it has already been made. */
+const REPEATED = ["BADVERSION", "NODEEXISTS", "NONODE"];
+
+/** A modal form. The browser keeps the focus inside it, and gives it back. Leaving it asks first if work would be lost. */
 export function Dialog(props: DialogProps) {
   const dialog = useRef<HTMLDialogElement>(null);
-  const closing = useMemo(() => new AbortController(), []);
   const problem = useSignal("");
-  const isBusy = useSignal(false);
+  const running = useSignal<AbortController | undefined>(undefined);
+  const asked = useSignal<keyof typeof QUESTIONS | undefined>(undefined);
+  const state = useRef({
+    props,
+    hasTyped: false,
+    hasLostReply: false,
+    isClosing: false,
+    isClosed: false,
+  }).current;
+  state.props = props;
+  // Every other dialog opens before the sign-in, or after it.
+  const isSignIn = useRef(isSigningIn.peek()).current;
+  const atStake = (): keyof typeof QUESTIONS | undefined => {
+    const { isOperation, action, hasDraft = state.hasTyped } = state.props;
+    if (state.isClosing) return undefined;
+    if (isOperation && running.value !== undefined) return "operation";
+    return hasDraft && action !== undefined ? "draft" : undefined;
+  };
+  /** Returns whether there is a question. */
+  const ask = (): boolean => (asked.value = atStake()) !== undefined;
+  const close = (): void => {
+    state.isClosing = true;
+    dialog.current?.close();
+  };
+  const finish = (): void => {
+    if (state.isClosed) return;
+    state.isClosed = true;
+    running.value?.abort();
+    state.props.onClose();
+  };
   useLayoutEffect(() => {
     dialog.current!.showModal();
     dialog.current!.querySelector<HTMLElement>("input, textarea")?.focus();
-    return () => closing.abort();
+    const beforeUnload = (event: Event): void => void (atStake() && event.preventDefault());
+    addEventListener("beforeunload", beforeUnload);
+    const removeGuard = guardRoute(ask);
+    return () => {
+      removeEventListener("beforeunload", beforeUnload);
+      removeGuard();
+      finish();
+    };
   }, []);
   const submit = async (event: Event): Promise<void> => {
     event.preventDefault();
-    if (isBusy.value || props.action === undefined) return;
-    [isBusy.value, problem.value] = [true, ""];
+    if (running.value !== undefined || props.action === undefined) return;
+    const stopper = new AbortController();
+    [running.value, problem.value, asked.value] = [stopper, "", undefined];
     try {
-      if ((await props.onSubmit(closing.signal)) === "close") dialog.current?.close();
+      if ((await props.onSubmit(stopper.signal)) === "close") close();
     } catch (error) {
-      const { code, message } = failureOf(error);
-      problem.value = code === "OFFLINE" ? `${message} Check what was done before you try again.` : message;
+      const failure = failureOf(error);
+      problem.value = problemText(failure, state.hasLostReply);
+      state.hasLostReply ||= isUnanswered(failure);
     }
-    isBusy.value = false;
+    [running.value, asked.value] = [undefined, undefined];
     reloadAll();
   };
+  const answerYes = (): void => {
+    if (asked.value === "draft") close();
+    else running.value?.abort(new Error(STOPPED));
+    asked.value = undefined;
+  };
   return (
-    <dialog ref={dialog} class={props.isWide ? "wide" : ""} aria-label={props.title} onClose={props.onClose}>
-      <form onSubmit={submit}>
+    <dialog
+      ref={dialog}
+      class={props.isWide ? "wide" : ""}
+      aria-label={props.title}
+      // The event of a cancelled file chooser bubbles up to here.
+      onCancel={(event) => event.target === dialog.current && ask() && event.preventDefault()}
+      // Browsers do not let a page cancel a second Escape in a row.
+      onClose={() => (ask() ? dialog.current?.showModal() : finish())}
+    >
+      <form onSubmit={submit} onInput={({ target }) => (state.hasTyped ||= isTextField(target as Element))}>
         <div>
           <h2>{props.title}</h2>
           {props.path && (
@@ -57,8 +128,12 @@ export function Dialog(props: DialogProps) {
         </div>
         {props.children}
         {problem.value && <Notice tone="bad">{problem.value}</Notice>}
-        <div class="actions">
-          <button type="button" onClick={() => dialog.current!.close()}>
+        {!isSignIn && <SignInEnded />}
+        {asked.value && (
+          <Question {...QUESTIONS[asked.value]} onNo={() => (asked.value = undefined)} onYes={answerYes} />
+        )}
+        <div class="actions" hidden={asked.value !== undefined}>
+          <button type="button" onClick={() => (atStake() === "operation" ? ask() : close())}>
             {props.action ? "Cancel" : "Close"}
           </button>
           {props.action && (
@@ -66,7 +141,7 @@ export function Dialog(props: DialogProps) {
               type="submit"
               class={props.isDangerous ? "primary danger" : "primary"}
               disabled={props.isDisabled}
-              aria-disabled={isBusy.value}
+              aria-disabled={running.value !== undefined}
             >
               {props.action}
             </button>
@@ -75,4 +150,40 @@ export function Dialog(props: DialogProps) {
       </form>
     </dialog>
   );
+}
+
+/** Takes the focus, and gives it back when it is answered. */
+function Question(props: { text: string; no: string; yes: string; onNo(): void; onYes(): void }) {
+  const safeAnswer = useRef<HTMLButtonElement>(null);
+  useLayoutEffect(() => {
+    const previous = document.activeElement as HTMLElement | null;
+    safeAnswer.current!.focus();
+    // The dialog's own buttons are still hidden at that moment.
+    return () => queueMicrotask(() => previous?.focus());
+  }, []);
+  return (
+    <>
+      <Notice tone="warn">{props.text}</Notice>
+      <div class="actions">
+        <button ref={safeAnswer} type="button" onClick={props.onNo}>
+          {props.no}
+        </button>
+        <button type="button" class="primary danger" onClick={props.onYes}>
+          {props.yes}
+        </button>
+      </div>
+    </>
+  );
+}
+
+/** Credentials are no draft, so fields that a browser can fill in do not count. */
+function isTextField(element: Element): boolean {
+  return element.matches("textarea, input[type=text][autocomplete=off]");
+}
+
+function problemText({ code, message }: Failure, hasLostReply: boolean): string {
+  if (code === "OFFLINE") return `${message} Check what was done before you try again.`;
+  return hasLostReply && REPEATED.includes(code)
+    ? "Your earlier attempt, whose reply was lost, has probably made this change. Close this dialog, and check the znode."
+    : message;
 }

@@ -53,12 +53,18 @@ export function Broken({ failure: { code, message } }: { failure: Failure }) {
   if (code === "NONODE")
     return <Empty icon="search" title="Znode not found" text="It will appear here if it is created." />;
   if (!FORBIDDEN.includes(code)) return <Empty icon="warn" title="Not available" text={message} />;
+  const operator = about.value?.operator;
   return (
     <Empty icon="lock" title="Permission denied" text={message}>
-      {about.value?.operator === null && code !== "NOTADMITTED" && (
+      {operator === null && code !== "NOTADMITTED" && (
         <button type="button" onClick={() => (isSigningIn.value = true)}>
           Sign in to read
         </button>
+      )}
+      {operator && !operator.isVerified && !operator.isAnonymous && (
+        <p class="muted">
+          Nothing has confirmed your password, so it may be wrong. Sign out, and try it again.
+        </p>
       )}
     </Empty>
   );

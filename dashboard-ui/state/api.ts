@@ -15,6 +15,9 @@ import { remember, remembered } from "./storage.ts";
 export const token = signal(remembered("sessionStorage", "token"));
 effect(() => remember("sessionStorage", "token", token.value));
 
+/** The cause of an operation's end, if the visitor has asked for it. */
+export const STOPPED = "You have stopped the operation.";
+
 /** A call that failed. */
 export class CallError extends Error implements Failure {
   readonly code: string;
@@ -59,6 +62,35 @@ export async function* stream<Name extends keyof Pieces>(
     if (rest !== "") yield unwrap<Pieces[Name]>(rest);
   } finally {
     await reader.cancel().catch(() => undefined);
+  }
+}
+
+/** Whether a failed call may have made its change. */
+export function isUnanswered({ code }: Failure): boolean {
+  return code === "OFFLINE" || code === "UNKNOWN";
+}
+
+/**
+ * Runs a streamed change of many znodes. The back end says what a failed one has done, but cannot if the visitor stops
+ * it, or if the connection or the sign-in ends. The error then has the text of `describe`.
+ */
+export async function runOperation<Name extends keyof Pieces>(
+  name: Name,
+  body: object,
+  stop: AbortSignal,
+  { onPiece, describe }: { onPiece(piece: Pieces[Name]): void; describe(): string },
+): Promise<void> {
+  let hasBegun = false;
+  try {
+    for await (const piece of stream(name, body, stop)) {
+      hasBegun = true;
+      onPiece(piece);
+    }
+  } catch (error) {
+    const { code, message } = failureOf(error);
+    if (code !== "OFFLINE" && !(code === "SIGNEDOUT" && hasBegun)) throw error;
+    const cause = stop.aborted ? STOPPED : code === "OFFLINE" ? message : "Your sign-in has ended.";
+    throw new CallError({ code: "INTERRUPTED", message: `${cause} ${describe()}` });
   }
 }
 

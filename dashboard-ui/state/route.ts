@@ -28,7 +28,26 @@ function decoded(name: string): string {
 
 /** Where the visitor is. */
 export const route = signal(current());
-addEventListener("hashchange", () => (route.value = current()));
+
+/** Each returns true to keep the visitor on the page. */
+const guards = new Set<() => boolean>();
+
+/** Lets `holdsBack` prevent a navigation, such as by the Back button, until the returned function is called. */
+export function guardRoute(holdsBack: () => boolean): () => void {
+  guards.add(holdsBack);
+  return () => void guards.delete(holdsBack);
+}
+
+function follow(event: HashChangeEvent): void {
+  if (![...guards].some((holdsBack) => holdsBack())) route.value = current();
+  else {
+    // A browser cannot cancel this event, so the address is put back, and no other listener learns of it.
+    history.pushState(null, "", event.oldURL);
+    event.stopImmediatePropagation();
+  }
+}
+
+addEventListener("hashchange", follow, { capture: true });
 
 /** The link to a page. */
 export function hrefOf(page: string, path = ""): string {

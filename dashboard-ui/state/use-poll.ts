@@ -1,7 +1,7 @@
 import { signal } from "@preact/signals";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { Failure } from "../../src/dashboard/shared/api.ts";
-import { failureOf } from "./api.ts";
+import { failureOf, token } from "./api.ts";
 
 /** The last value that was loaded, and the failure of the last attempt. */
 export interface Polled<T> {
@@ -18,7 +18,8 @@ export function pauseAfter(cost: number | undefined, leastMs: number): number {
   return Math.max(leastMs, cost ?? 0);
 }
 
-const revision = signal(0);
+/** Counts the calls of {@link reloadAll}. */
+export const revision = signal(0);
 const isHidden = signal(document.hidden);
 document.addEventListener("visibilitychange", () => (isHidden.value = document.hidden));
 
@@ -28,8 +29,8 @@ export function reloadAll(): void {
 }
 
 /**
- * Loads a value now, whenever one of `inputs` changes, and `interval` ms after each response. A hidden tab loads
- * nothing, so that a forgotten tab puts no load on the servers.
+ * Loads a value now, whenever the sign-in or one of `inputs` changes, and `interval` ms after each response. A hidden
+ * tab loads nothing, so that a forgotten tab puts no load on the servers.
  */
 export function usePoll<T>(
   load: (previous: T | undefined) => Promise<T>,
@@ -61,6 +62,6 @@ export function usePoll<T>(
       isStopped = true;
       clearTimeout(timer);
     };
-  }, [revision.value, isHidden.value, ...inputs]);
+  }, [revision.value, isHidden.value, token.value, ...inputs]);
   return polled;
 }

@@ -46,6 +46,10 @@ export function failureOf(error: unknown): Failure | undefined {
   if (error instanceof ActionError) return { code: error.code ?? "BADARGUMENTS", message: error.message };
   if (error instanceof AuthFailedError)
     return { code: "AUTHFAILED", message: "The server only serves authenticated clients. Sign in first." };
+  if (error instanceof MisuseError && error.settingProblem?.code === "REQUEST_TOO_LARGE") {
+    const message = `The data is too large for the limit of ${error.settingProblem.limitBytes} bytes in a request (jute.maxbuffer).`;
+    return { code: "BADARGUMENTS", message };
+  }
   if (error instanceof MisuseError) return { code: "BADARGUMENTS", message: error.message };
   if (!(error instanceof ZooKeeperError)) return undefined;
   if (error.outcome === "unknown") {

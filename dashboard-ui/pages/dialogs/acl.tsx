@@ -1,10 +1,11 @@
 import { useSignal } from "@preact/signals";
 import type { AclEntry } from "../../../src/actions/acl-entry.ts";
 import type { AclProgress } from "../../../src/dashboard/shared/api.ts";
+import { REVERT_IN_HISTORY } from "../../../src/dashboard/shared/page-import.ts";
 import { Check } from "../../components/controls.tsx";
 import { Dialog } from "../../components/dialog.tsx";
 import { Notice } from "../../components/states.tsx";
-import { call, stream } from "../../state/api.ts";
+import { call, runOperation } from "../../state/api.ts";
 import { plural } from "../../values/format.ts";
 import { AclField, entriesOf, rowsOf } from "./acl-field.tsx";
 import { Omissions } from "./omissions.tsx";
@@ -16,10 +17,15 @@ export function AclDialog({ path, znode: { acl, stat }, onClose }: ZnodeDialogPr
   const isRecursive = useSignal(false);
   const progress = useSignal<AclProgress>({ changed: 0, failed: 0, examples: [] });
   const isDone = useSignal(false);
-  const save = async (closed: AbortSignal) => {
+  const save = async (stop: AbortSignal) => {
     const request = { path, czxid: stat.czxid, version: stat.aversion, acl: entriesOf(rows.value) };
     if (!isRecursive.value) await call("setAcl", request);
-    else for await (const step of stream("setAclOfSubtree", request, closed)) progress.value = step;
+    else
+      await runOperation("setAclOfSubtree", request, stop, {
+        onPiece: (step) => (progress.value = step),
+        describe: () =>
+          `It has changed at least ${plural(progress.value.changed, "ACL")}. To finish it, open this dialog again and repeat the change. ${REVERT_IN_HISTORY}`,
+      });
     isDone.value = progress.value.failed > 0;
     return isDone.value ? "stay" : "close";
   };
@@ -30,6 +36,8 @@ export function AclDialog({ path, znode: { acl, stat }, onClose }: ZnodeDialogPr
       path={path}
       action={isDone.value ? undefined : "Save"}
       isWide
+      isOperation={isRecursive.value}
+      hasDraft={JSON.stringify(rows.value) !== JSON.stringify(rowsOf(acl))}
       isDisabled={rows.value.length === 0}
       onSubmit={save}
       onClose={onClose}

@@ -5,9 +5,10 @@ import { Field } from "../../components/controls.tsx";
 import { Dialog } from "../../components/dialog.tsx";
 import { Facts } from "../../components/layout.tsx";
 import { Notice } from "../../components/states.tsx";
-import { stream } from "../../state/api.ts";
-import { openZnode } from "../../state/route.ts";
+import { runOperation, stream } from "../../state/api.ts";
+import { openZnode, route } from "../../state/route.ts";
 import { count, plural } from "../../values/format.ts";
+import { validatePath } from "../../values/paths.ts";
 import { Omissions } from "./omissions.tsx";
 import type { ZnodeDialogProps } from "./znode-dialog.ts";
 
@@ -27,7 +28,9 @@ function CopyOrMove({ path, znode: { stat }, verb, onClose }: ZnodeDialogProps &
   const step = useSignal<"choose" | "previewed" | "writing" | "done">("choose");
   const isRunning = useSignal(false);
   const progress = useSignal<CopyProgress | undefined>(undefined);
-  const run = async (closed: AbortSignal) => {
+  const run = async (stop: AbortSignal) => {
+    const issue = validatePath(destination.value);
+    if (issue !== undefined) throw new Error(`The new path is invalid: ${issue}.`);
     const isPreview = step.value !== "previewed";
     step.value = isPreview ? "choose" : "writing";
     const request = {
@@ -38,17 +41,28 @@ function CopyOrMove({ path, znode: { stat }, verb, onClose }: ZnodeDialogProps &
       mode: verb.toLowerCase(),
       run: isPreview ? "preview" : "write",
     };
-    for await (const each of stream("copy", request, closed)) progress.value = each;
+    if (isPreview) for await (const each of stream("copy", request, stop)) progress.value = each;
+    else {
+      // A move counts again before it writes, so its first pieces have lower totals.
+      const { total } = progress.value!;
+      await runOperation("copy", request, stop, {
+        onPiece: (each) => (progress.value = each),
+        describe: () => interruptionText(request, progress.value!, total),
+      });
+    }
     // A preview of a path that has been edited since does not count.
     if (request.destination !== destination.value) return "stay";
     step.value = isPreview ? "previewed" : "done";
-    if (isPreview || progress.value!.kept > 0 || progress.value!.warnings.length > 0) return "stay";
-    openZnode(destination.value);
-    return "close";
+    return isPreview || progress.value!.kept > 0 || progress.value!.warnings.length > 0 ? "stay" : "close";
   };
-  const submit = (closed: AbortSignal) => {
+  const submit = (stop: AbortSignal) => {
     isRunning.value = true;
-    return run(closed).finally(() => (isRunning.value = false));
+    return run(stop).finally(() => (isRunning.value = false));
+  };
+  const close = (): void => {
+    onClose();
+    // The dialog also closes when the visitor goes elsewhere.
+    if (step.value === "done" && route.value.path === path) openZnode(destination.value);
   };
   const {
     total,
@@ -66,8 +80,10 @@ function CopyOrMove({ path, znode: { stat }, verb, onClose }: ZnodeDialogProps &
       action={{ choose: "Preview", previewed: verb, writing: verb, done: undefined }[step.value]}
       isDisabled={destination.value === path || (step.value === "writing" && !isRunning.value)}
       isDangerous={isMove && step.value !== "choose"}
+      isOperation={step.value === "writing"}
+      hasDraft={false}
       onSubmit={submit}
-      onClose={onClose}
+      onClose={close}
     >
       <fieldset
         disabled={step.value === "done" || (step.value === "writing" && isRunning.value)}
@@ -104,9 +120,17 @@ function CopyOrMove({ path, znode: { stat }, verb, onClose }: ZnodeDialogProps &
       {step.value === "previewed" && (
         <Notice tone="info">This is a preview. Nothing has been written yet.</Notice>
       )}
-      {step.value === "writing" && !isRunning.value && (
-        <p class="hint">Check both paths. No original is deleted before all are copied.</p>
-      )}
     </Dialog>
   );
+}
+
+function interruptionText(
+  { path, destination, mode }: { path: string; destination: string; mode: string },
+  { copied, deleted }: CopyProgress,
+  total: number,
+): string {
+  const revert = `To revert it, open the History of ${destination}, and press "Undo this change".`;
+  if (mode === "move" && (deleted > 0 || copied >= total))
+    return `It has copied all znodes to ${destination}, and deleted at least ${plural(deleted, "original")}. To finish it, delete the rest of ${path}, unless other clients have changed it since. ${revert}`;
+  return `It has copied at least ${count(copied)} of ${plural(total, "znode")} to ${destination}. ${revert} To finish it, revert it and then repeat it.`;
 }

@@ -2,11 +2,12 @@ import { useSignal } from "@preact/signals";
 import { type AclEntry, isMasked } from "../../../src/actions/acl-entry.ts";
 import { Choice, Field } from "../../components/controls.tsx";
 import { Dialog } from "../../components/dialog.tsx";
-import { call } from "../../state/api.ts";
+import { Notice } from "../../components/states.tsx";
+import { call, failureOf } from "../../state/api.ts";
 import { openZnode } from "../../state/route.ts";
 import { toBase64 } from "../../values/bytes.ts";
 import { bytesOfDraft, type Draft } from "../../values/draft.ts";
-import { childOf } from "../../values/paths.ts";
+import { childOf, parentOf, validatePath } from "../../values/paths.ts";
 import type { Language } from "../../values/syntax.ts";
 import { AclField, entriesOf, rowsOf } from "./acl-field.tsx";
 import { DataField } from "./data-field.tsx";
@@ -30,11 +31,17 @@ export function CreateDialog({ path, znode, onClose }: ZnodeDialogProps) {
   const language = useSignal<Language>("Text");
   const create = async () => {
     const data = toBase64(bytesOfDraft(draft.value));
+    const child = childOf(path, name.value);
+    const issue = validatePath(child);
+    if (issue !== undefined) throw new Error(`This name is invalid: ${issue}.`);
     const created = await call("create", {
-      path: childOf(path, name.value),
+      path: child,
       data,
       acl: entriesOf(acl.value),
       mode: MODES[mode.value],
+    }).catch((error: unknown) => {
+      if (failureOf(error).code !== "NONODE") throw error;
+      throw new Error(`${parentOf(child)} does not exist. Create it first, one level at a time.`);
     });
     openZnode(created.path);
     return "close" as const;
@@ -45,11 +52,15 @@ export function CreateDialog({ path, znode, onClose }: ZnodeDialogProps) {
       path={path}
       action="Create"
       isWide
+      hasDraft={name.value !== "" || draft.value.text !== ""}
       isDisabled={name.value === ""}
       onSubmit={create}
       onClose={onClose}
     >
       <Field label="Name" text={name} />
+      {name.value !== name.value.trim() && (
+        <Notice tone="warn">The name begins or ends with a space, which the tree does not show.</Notice>
+      )}
       <Choice
         label="Type"
         options={Object.keys(MODES)}

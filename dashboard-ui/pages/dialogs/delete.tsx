@@ -1,10 +1,11 @@
 import { useSignal } from "@preact/signals";
+import { shellWord } from "../../../src/base/text.ts";
 import { Field } from "../../components/controls.tsx";
 import { Dialog } from "../../components/dialog.tsx";
 import { Notice } from "../../components/states.tsx";
-import { call, stream } from "../../state/api.ts";
+import { call, runOperation } from "../../state/api.ts";
 import { openZnode } from "../../state/route.ts";
-import { ONCE, usePoll } from "../../state/use-poll.ts";
+import { usePoll } from "../../state/use-poll.ts";
 import { count, plural } from "../../values/format.ts";
 import { parentOf } from "../../values/paths.ts";
 import type { ZnodeDialogProps } from "./znode-dialog.ts";
@@ -12,12 +13,16 @@ import type { ZnodeDialogProps } from "./znode-dialog.ts";
 /** Deletes a znode. A subtree needs a typed confirmation. */
 export function DeleteDialog({ path, znode: { stat }, onClose }: ZnodeDialogProps) {
   const isSubtree = stat.numChildren > 0;
-  const below = usePoll(() => call("count", { path }), ONCE).value;
+  const below = usePoll(() => call("count", { path }), 2000).value;
   const typed = useSignal("");
   const deleted = useSignal(0);
-  const remove = async (closed: AbortSignal) => {
+  const remove = async (stop: AbortSignal) => {
     const order = { path, czxid: stat.czxid, version: stat.version, scope: isSubtree ? "subtree" : "znode" };
-    for await (const total of stream("delete", order, closed)) deleted.value = total;
+    await runOperation("delete", order, stop, {
+      onPiece: (total) => (deleted.value = total),
+      describe: () =>
+        `The deletion has removed at least ${plural(deleted.value, "znode")}. To finish it, press Delete again. To revert it on a Menagerie server, run \`menagerie undo ${shellWord(path)}\`.`,
+    });
     openZnode(parentOf(path)!);
     return "close" as const;
   };
@@ -27,6 +32,8 @@ export function DeleteDialog({ path, znode: { stat }, onClose }: ZnodeDialogProp
       path={path}
       action="Delete"
       isDangerous
+      isOperation={isSubtree}
+      hasDraft={false}
       isDisabled={isSubtree && typed.value.trim() !== "delete"}
       onSubmit={remove}
       onClose={onClose}
@@ -46,8 +53,8 @@ export function DeleteDialog({ path, znode: { stat }, onClose }: ZnodeDialogProp
       )}
       {isSubtree && (
         <p class="hint">
-          The znodes are deleted one by one. If you cancel or an ACL forbids one, those already deleted stay
-          deleted.
+          The znodes are deleted one by one, including any that are created in the meantime. If you cancel or
+          an ACL forbids one, those already deleted stay deleted.
         </p>
       )}
       {isSubtree && <Field label={'Type "delete" to confirm'} text={typed} />}

@@ -1,20 +1,28 @@
 import { useSignal } from "@preact/signals";
 import { useEffect, useMemo } from "preact/hooks";
+import { decodedPath } from "../../../src/dashboard/shared/child-names.ts";
 import { Check } from "../../components/controls.tsx";
-import { PathLink } from "../../components/links.tsx";
+import { Path, PathLink } from "../../components/links.tsx";
 import { Empty, Notice } from "../../components/states.tsx";
 import { failureOf, stream } from "../../state/api.ts";
-import { count, plural } from "../../values/format.ts";
+import { hrefOf } from "../../state/route.ts";
+import { count, plural, timeOfDay } from "../../values/format.ts";
+import { validatePath } from "../../values/paths.ts";
 
 const RESULTS_MAX = 500;
 
-/** Searches the whole tree and shows what is found as it arrives. */
-export function SearchResults({ text }: { text: string }) {
+/** Searches the whole tree and shows what is found as it arrives. A new `run` searches again. */
+export function SearchResults({ text, run }: { text: string; run: number }) {
   const inData = useSignal(false);
   return (
     <div class="results">
       <Check label="Also search in data" isOn={inData} />
-      <Search key={`${inData.value} ${text}`} text={text} scope={inData.value ? "data" : "names"} />
+      {validatePath(text) === undefined && (
+        <p class="hint">
+          There is no such znode. If it was deleted, you can restore it at <PathLink path={text} />.
+        </p>
+      )}
+      <Search key={`${inData.value} ${run}`} text={text} scope={inData.value ? "data" : "names"} />
     </div>
   );
 }
@@ -25,6 +33,7 @@ function Search({ text, scope }: { text: string; scope: string }) {
   const problem = useSignal("");
   const state = useSignal<"Searching" | "Searched" | "Stopped after">("Searching");
   const stopper = useMemo(() => new AbortController(), []);
+  const time = useMemo(Date.now, []);
   const run = async (): Promise<void> => {
     for await (const { found, visited, denied } of stream("search", { text, scope }, stopper.signal)) {
       if (found.length > 0) paths.value = [...paths.value, ...found].slice(0, RESULTS_MAX).sort();
@@ -51,6 +60,7 @@ function Search({ text, scope }: { text: string; scope: string }) {
           </strong>
           <span class="muted">
             {state} {progress}
+            {state.value !== "Searching" && `, at ${timeOfDay(time)}`}
           </span>
         </p>
         {state.value === "Searching" && (
@@ -64,7 +74,9 @@ function Search({ text, scope }: { text: string; scope: string }) {
       <ul class="list" aria-label="Matches">
         {found.map((path) => (
           <li key={path}>
-            <PathLink path={path} />
+            <a href={hrefOf("tree", path)}>
+              <Path path={decodedPath(path)} />
+            </a>
           </li>
         ))}
       </ul>

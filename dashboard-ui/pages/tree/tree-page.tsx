@@ -10,13 +10,15 @@ import { TreeView } from "./tree-view.tsx";
 import { HistoricalView, ZnodeView } from "./znode-view.tsx";
 
 /** Gives the selected znode the whole width. */
-const isTreeHidden = signal(false);
+export const isTreeHidden = signal(false);
 
 /** The tree or the results of a search, beside the selected znode. */
 export function TreePage() {
   const model = useMemo(() => new TreeModel(), []);
   const typed = useSignal("");
   const searched = useSignal("");
+  /** Counts the searches, so that Enter repeats one. */
+  const searches = useSignal(0);
   const { path, at } = route.value;
   useSignalEffect(() => {
     if (typed.value === "") searched.value = "";
@@ -28,7 +30,7 @@ export function TreePage() {
     const [stat = "NONODE"] = text.startsWith("/")
       ? await call("stats", { paths: [text] }).catch(() => [])
       : [];
-    if (stat === "NONODE") searched.value = text;
+    if (stat === "NONODE") [searched.value, searches.value] = [text, searches.value + 1];
     else {
       typed.value = "";
       openZnode(text);
@@ -49,7 +51,7 @@ export function TreePage() {
           <form onSubmit={submit}>
             <Filter label="Search, or enter a path" text={typed} />
           </form>
-          {searched.value && <SearchResults text={searched.value} />}
+          {searched.value && <SearchResults text={searched.value} run={searches.value} />}
           <TreeView model={model} selected={path} isHidden={searched.value !== ""} />
         </div>
         {at === undefined ? (

@@ -1,4 +1,4 @@
-import { useEffect, useState } from "preact/hooks";
+import { useEffect, useRef, useState } from "preact/hooks";
 import type { UsageReport, UsageRow } from "../../../src/actions/usage-report.ts";
 import { weightOf } from "../../../src/protocol/children-scan.ts";
 import { Card, Table } from "../../components/layout.tsx";
@@ -6,9 +6,11 @@ import { PathLink, Text } from "../../components/links.tsx";
 import { Notice } from "../../components/states.tsx";
 import { failureOf, stream, token } from "../../state/api.ts";
 import { hrefOf } from "../../state/route.ts";
+import { revision } from "../../state/use-poll.ts";
 import { about } from "../../state/visitor.ts";
-import { bytes, count, plural } from "../../values/format.ts";
+import { bytes, count, plural, timeOfDay } from "../../values/format.ts";
 import { nameOf } from "../../values/paths.ts";
+import { requested } from "../dialogs/requested.tsx";
 
 const LEVEL_PX = 46;
 /** Narrower blocks are left to the table. */
@@ -20,19 +22,25 @@ export function UsageCard({ path }: { path: string }) {
   // A separate dashboard may face Apache, where measuring takes a request for each znode.
   const [run, setRun] = useState(about.value?.isEmbedded ? 1 : 0);
   const [state, setState] = useState<number | UsageReport | string>();
+  const [time, setTime] = useState(0);
+  // The visitor's own writes are measured when their dialog has closed, because it may take several steps.
+  const writes = useRef(0);
+  if (requested.value === undefined) writes.current = revision.value;
   useEffect(() => {
     if (run === 0) return;
     const stopper = new AbortController();
     const measure = async (): Promise<void> => {
       setState(0);
+      setTime(Date.now());
       for await (const piece of stream("usage", { path }, stopper.signal)) setState(piece);
     };
     measure().catch((error) => stopper.signal.aborted || setState(failureOf(error).message));
     return () => stopper.abort();
-  }, [run, token.value]);
+  }, [run, token.value, writes.current]);
   return (
     <Card
       title="Subtree size"
+      note={typeof state === "object" ? `measured at ${timeOfDay(time)}` : undefined}
       actions={
         <button type="button" onClick={() => setRun(run + 1)}>
           {run === 0 ? "Measure" : "Measure again"}

@@ -7,6 +7,7 @@ import { call } from "../../state/api.ts";
 import { hrefAt } from "../../state/route.ts";
 import { ONCE, usePoll } from "../../state/use-poll.ts";
 import { bytes, dateAndTime } from "../../values/format.ts";
+import { RestoreButton } from "../dialogs/requested.tsx";
 import { authorOf, Kind } from "./history-cards.tsx";
 
 /** The changes of one znode, newest first. Each is a link to the state that it left. */
@@ -27,6 +28,9 @@ export function VersionsCard({ path, selected }: { path: string; selected: strin
             note={versions.length === 0 ? "none in the retained history" : "newest first"}
             actions={
               <>
+                {until.value === "now" && versions[0]?.kind === "delete" && (
+                  <RestoreButton label="Restore deleted znode" path={path} scope="subtree" />
+                )}
                 {until.value !== "now" && page("Newest", "now")}
                 {hasMore && page("Older", String(Number(versions.at(-1)!.zxid) - 1))}
               </>

@@ -242,7 +242,7 @@ describe("changing", () => {
     await tab.answer("Save");
     await tab.see("The ACLs do not allow this for /config/limits");
     expect(await stored("/config/limits")).toBe("100");
-    await tab.page.keyboard.press("Escape");
+    await tab.answer("Cancel");
     await tab.go("tree/vault", "Permission denied");
     await tab.press("Sign out");
     await tab.signIn(ALICE);
