@@ -556,6 +556,15 @@ groups:
           condition: quota-nearly-used
           summary: "{{ $labels.instance }}: A subtree uses more than 90 % of its quota."
           description: Beyond an enforced hard limit, writes fail. Beyond a soft limit, the server only logs warnings. Delete what is not needed, or raise the quota with setquota.
+      - alert: MenagerieQuotaNotEnforced
+        expr: unenforced_quotas > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          condition: quota-not-enforced
+          summary: "{{ $labels.instance }}: There is a hard quota, but enforceQuota is off."
+          description: The quota refuses nothing. Set enforceQuota=true on all servers.
       - alert: MenagerieFinding
         expr: menagerie_finding
         for: 15m
