@@ -11,11 +11,17 @@ import { TappedServer } from "../../support/recipes/contract/tapped-server.ts";
 import { resultOf } from "../../support/recipes/scenario.ts";
 
 const DEADLINE_MS = 5000;
+/** After a bulk read, a limit pauses the replies for a sixth of this. As with the defaults, the deadline is longer. */
+const SESSION_TIMEOUT_MS = 18_000;
 
 /** A client that may send 20 requests a second, and 300 znodes below /t. */
 async function limited(options: object) {
   const server = new TappedServer();
-  const actor = server.connect("operator", { ...options, requestDeadlineMs: DEADLINE_MS });
+  const actor = server.connect("operator", {
+    ...options,
+    requestDeadlineMs: DEADLINE_MS,
+    sessionTimeoutMs: SESSION_TIMEOUT_MS,
+  });
   const run = <T>(work: Promise<T>) => runScript(server.clock, 400_000, work);
   const paths = ["/t", ...Array.from({ length: 300 }, (_, at) => `/t/n${at}`)];
   await run(actor.zk.multi(paths.map((path) => op.create(path))));
