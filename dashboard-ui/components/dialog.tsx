@@ -1,8 +1,8 @@
 import { useSignal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
-import { useLayoutEffect, useRef } from "preact/hooks";
+import { useEffect, useLayoutEffect, useRef } from "preact/hooks";
 import type { Failure } from "../../src/dashboard/shared/api.ts";
-import { failureOf, isUnanswered, STOPPED } from "../state/api.ts";
+import { failureOf, isUnanswered, STOPPED, token } from "../state/api.ts";
 import { guardRoute } from "../state/route.ts";
 import { reloadAll } from "../state/use-poll.ts";
 import { isSigningIn } from "../state/visitor.ts";
@@ -51,6 +51,7 @@ export function Dialog(props: DialogProps) {
     props,
     hasTyped: false,
     hasLostReply: false,
+    isRefused: false,
     isClosing: false,
     isClosed: false,
   }).current;
@@ -87,6 +88,10 @@ export function Dialog(props: DialogProps) {
       finish();
     };
   }, []);
+  // A new sign-in outdates a refusal.
+  useEffect(() => {
+    if (token.value !== null && state.isRefused) problem.value = "";
+  }, [token.value]);
   const submit = async (event: Event): Promise<void> => {
     event.preventDefault();
     if (running.value !== undefined || props.action === undefined) return;
@@ -97,6 +102,7 @@ export function Dialog(props: DialogProps) {
     } catch (error) {
       const failure = failureOf(error);
       problem.value = problemText(failure, state.hasLostReply);
+      state.isRefused = failure.code === "SIGNEDOUT";
       state.hasLostReply ||= isUnanswered(failure);
     }
     [running.value, asked.value] = [undefined, undefined];

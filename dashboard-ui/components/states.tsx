@@ -46,7 +46,8 @@ export function Loading() {
   );
 }
 
-const FORBIDDEN = ["NOAUTH", "AUTHFAILED", "NOTADMITTED"];
+/** The failures after which the visitor may no longer see what was loaded before. */
+export const FORBIDDEN = ["NOAUTH", "AUTHFAILED", "NOTADMITTED"];
 
 /** The placeholder for something that could not be loaded. */
 export function Broken({ failure: { code, message } }: { failure: Failure }) {

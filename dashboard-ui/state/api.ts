@@ -4,6 +4,7 @@ import {
   type Failure,
   type Pieces,
   type Responses,
+  STREAM_END,
   TOKEN_HEADER,
 } from "../../src/dashboard/shared/api.ts";
 import { remember, remembered } from "./storage.ts";
@@ -48,18 +49,23 @@ export async function* stream<Name extends keyof Pieces>(
   body: object,
   abort?: AbortSignal,
 ): AsyncIterable<Pieces[Name]> {
-  const reader = (await post(name, body, abort)).body!.pipeThrough(new TextDecoderStream()).getReader();
+  const response = await post(name, body, abort);
+  // A call that is rejected before it begins has an ordinary response.
+  if (!response.headers.get("content-type")?.includes("ndjson")) unwrap(await response.text().catch(offline));
+  const reader = response.body!.pipeThrough(new TextDecoderStream()).getReader();
   let rest = "";
   try {
     for (;;) {
       const { done, value } = await reader.read().catch(offline);
-      if (done) break;
+      if (done) offline();
       const lines = value.split("\n");
       lines[0] = rest + lines[0];
       rest = lines.pop()!;
-      for (const line of lines) yield unwrap<Pieces[Name]>(line);
+      for (const line of lines) {
+        if (line === STREAM_END) return;
+        yield unwrap<Pieces[Name]>(line);
+      }
     }
-    if (rest !== "") yield unwrap<Pieces[Name]>(rest);
   } finally {
     await reader.cancel().catch(() => undefined);
   }
@@ -101,14 +107,18 @@ export async function childrenOf(path: string): Promise<string[]> {
   return names.sort();
 }
 
-function post(name: string, body: object, abort: AbortSignal | undefined): Promise<Response> {
+async function post(name: string, body: object, abort: AbortSignal | undefined): Promise<Response> {
   // The URL is relative, so that a reverse proxy may put the dashboard below any path.
-  return fetch(`api/${name}`, {
+  const response = await fetch(`api/${name}`, {
     method: "POST",
     headers: { "content-type": "application/json", [TOKEN_HEADER]: token.peek() ?? "-" },
     body: JSON.stringify(body),
     signal: abort ?? null,
   }).catch(offline);
+  // The back end explains its own limit in JSON.
+  if (response.status !== 413 || response.headers.get("content-type")?.includes("json")) return response;
+  const message = "A proxy has refused the request as too large. In nginx, raise client_max_body_size.";
+  throw new CallError({ code: "BADREQUEST", message });
 }
 
 function unwrap<T>(text: string): T {

@@ -9,7 +9,7 @@ import { guardCall } from "./login/request-guard.ts";
 import { connected } from "./login/visitors.ts";
 import { addPageRoutes } from "./page-routes.ts";
 import { createServices, type PageCall, type Services } from "./services.ts";
-import { type Failure, TOKEN_HEADER } from "./shared/api.ts";
+import { type Failure, STREAM_END, TOKEN_HEADER } from "./shared/api.ts";
 import type { DashboardSite } from "./site.ts";
 
 const NEEDS_LOGIN =
@@ -51,7 +51,8 @@ export async function dashboard(
   for (const [name, run] of Object.entries(STREAMS)) {
     app.post(`/api/${name}`, routeOptions(name, services), async (request, reply) => {
       const body = Readable.from(linesOf(callOf(name, request, services), run), { objectMode: false });
-      return reply.type("application/x-ndjson").send(body);
+      // By default, nginx would hold back the progress until its buffer is full.
+      return reply.type("application/x-ndjson").header("X-Accel-Buffering", "no").send(body);
     });
   }
 }
@@ -110,6 +111,7 @@ async function* linesOf(
       // This keeps the session from being closed as idle during a long walk.
       await call.client();
     }
+    yield `${STREAM_END}\n`;
   } catch (error) {
     if (isHangUp(error)) return;
     yield `${JSON.stringify({ error: explain(error, call.site) })}\n`;

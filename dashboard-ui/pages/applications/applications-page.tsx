@@ -5,7 +5,7 @@ import { activityOf, findingsOf, KIND_NAMES, stateOf } from "../../../src/applic
 import { Filter } from "../../components/controls.tsx";
 import { Page } from "../../components/layout.tsx";
 import { Path } from "../../components/links.tsx";
-import { Broken, Notice } from "../../components/states.tsx";
+import { Broken, FORBIDDEN, Notice } from "../../components/states.tsx";
 import { LoadingCard, TableCard } from "../../components/table-card.tsx";
 import { hrefOf, route } from "../../state/route.ts";
 import { reloadAll } from "../../state/use-poll.ts";
@@ -42,7 +42,7 @@ function Applications({ path }: { path: string }) {
         <a href={hrefOf("applications")}>All applications</a>
       </>
     );
-  if (failure && value === undefined)
+  if (failure && (value === undefined || FORBIDDEN.includes(failure.code)))
     return (
       <Page title="Applications" note={note} actions={<SearchBelow />}>
         <div class="card">

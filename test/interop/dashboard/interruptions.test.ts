@@ -90,7 +90,7 @@ async function holdStream(name: string, pieces: readonly unknown[]): Promise<voi
         stream.enqueue(new TextEncoder().encode(${JSON.stringify(text)}));
         options.signal.onabort = () => { window.wasAborted = true; stream.error(options.signal.reason); };
         window.finish = (line) => { stream.enqueue(new TextEncoder().encode(line)); stream.close(); };
-      } }));
+      } }), { headers: { "content-type": "application/x-ndjson" } });
     };
   }`);
 }

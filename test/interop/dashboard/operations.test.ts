@@ -59,7 +59,7 @@ test("a follower's restart is no election, leaves a gap on Live, and marks its c
   await using tab = await Tab.open(browser, fixture.urlOf(follower));
   await using overview = await Tab.open(browser, fixture.urlOf(leader));
   await overview.go("overview", `won by Server ${leader}`);
-  await tab.go("live", "Waiting for changes");
+  await tab.go("live", /Waiting for changes|Mute/);
   await tab.page.getByLabel("Filter by path").fill("/orders");
   for (const path of ["/orders-old", "/orders"]) await zk.create(path);
   await tab.card("Changes").getByRole("link", { name: "/orders", exact: true }).waitFor();

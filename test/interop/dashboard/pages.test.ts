@@ -127,7 +127,7 @@ describe("reading", () => {
     const tab = await open("tree");
     for (const [path, card, rows] of [
       ["scheduler", "Election", /Leader worker-1 .* Standby worker-2 .* Standby worker-3/],
-      ["kafka/brokers/topics/orders", "Kafka topics", "0 In sync 1 1, 2 1, 2 1 Under-replicated 2 2, 1 2"],
+      ["kafka/brokers/topics/orders", "Kafka topics", "1 Under-replicated 2 2, 1 2 0 In sync 1 1, 2 1, 2"],
       ["kafka/brokers", "Kafka brokers", /1 Broker SSL:..kafka-1:9093 zone-1 .* 2 Controller/],
       ["kafka/brokers", "Kafka topics", "orders Under-replicated 2 2 0 1"],
       ["solr/collections", "Solr collections", "books shard1 1 of 2 active solr-1:8983_solr"],

@@ -100,7 +100,7 @@ test("scheduled jobs show the outcome of their last run", async () => {
   await job("report").run(due, () => {});
   await expect(job("invoices").run(due, () => Promise.reject(new Error("disk full")))).rejects.toThrow();
   const lost = await fixture.client();
-  await job("cleanup", lost).run(due, () => lost.close());
+  await expect(job("cleanup", lost).run(due, () => lost.close())).rejects.toThrow("not held any more");
   await job("backup").run(due, async () => {
     await job("backup").run(due + 60_000, () => {});
     await tab.go("tree/shop/jobs");

@@ -1,7 +1,7 @@
 import { request as httpRequest, type IncomingMessage } from "node:http";
 import { request as httpsRequest, type RequestOptions } from "node:https";
 import { text } from "node:stream/consumers";
-import { type Pieces, type Responses, TOKEN_HEADER } from "../../../src/dashboard/shared/api.ts";
+import { type Pieces, type Responses, STREAM_END, TOKEN_HEADER } from "../../../src/dashboard/shared/api.ts";
 
 /** Calls a dashboard on this machine as its pages do. A failure is thrown as `CODE: message`. */
 export class DashboardCaller {
@@ -37,7 +37,9 @@ export class DashboardCaller {
   }
 
   async #values(name: string, body: unknown) {
-    const lines = (await text(await this.send(name, body))).split("\n").filter((line) => line !== "");
+    const lines = (await text(await this.send(name, body)))
+      .split("\n")
+      .filter((line) => line !== "" && line !== STREAM_END);
     return lines.map((line) => {
       const { value, error } = JSON.parse(line);
       if (error !== undefined) throw new Error(`${error.code}: ${error.message}`);
