@@ -46,6 +46,7 @@ const PROGRAMS = [
   { command: "pgrep", package: "procps" },
   { command: "sudo", package: "sudo" },
   { command: "chromium", package: "chromium" },
+  { command: "firefox-esr", package: "firefox-esr" },
   { command: "pk12util", package: "libnss3-tools" },
   { command: "promtool", package: "prometheus" },
 ];

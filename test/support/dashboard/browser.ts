@@ -18,12 +18,18 @@ export function launchChromium(): Promise<Browser> {
   return chromium.launch(chromiumOptions());
 }
 
-/** The Chromium that CHROMIUM names, or the one on PATH, without its background traffic. */
+/** The program that the variable names, or the one on PATH. */
+export function browserPath(name: string, variable: string): string {
+  const onPath = (process.env.PATH ?? "").split(delimiter).map((folder) => join(folder, name));
+  const path = process.env[variable] ?? onPath.find((file) => existsSync(file));
+  if (path === undefined)
+    throw new Error(`${name} is not on PATH: install it, or set ${variable} to its path`);
+  return path;
+}
+
+/** Starts Chromium without its background traffic. */
 export function chromiumOptions(): { executablePath: string; args: string[] } {
-  const onPath = (process.env.PATH ?? "").split(delimiter).map((folder) => join(folder, "chromium"));
-  const executablePath = process.env.CHROMIUM ?? onPath.find((file) => existsSync(file));
-  if (executablePath === undefined)
-    throw new Error("chromium is not on PATH: install it, or set CHROMIUM to its path");
+  const executablePath = browserPath("chromium", "CHROMIUM");
   const disabled = ["gpu", "quic", "background-networking", "component-update", "sync", "lcd-text"];
   const args = [
     "--no-first-run",
