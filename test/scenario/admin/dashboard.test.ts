@@ -336,7 +336,7 @@ describe("menagerie dashboard", () => {
       async () => (await api.call("overview")).members[0]!.role === "standalone",
       WAIT_MS,
     );
-    expect((await api.call("sessions")).notes.join()).toMatch(/add cons to.*add dump to.*add wchc to/);
+    expect((await api.call("sessions")).notes.join()).toMatch(/use --admin.*or add cons, dump and wchc to/);
     expect((await api.call("settings"))[0]!.notes.join()).toContain("with conf in");
     const { cursor } = await api.call("changes");
     await (await client()).multi(
