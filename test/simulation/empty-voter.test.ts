@@ -208,6 +208,26 @@ describe("a new voter counts", () => {
     }),
   );
 
+  it("when a single server has grown to three, and the third first starts while the second is down", () =>
+    Site.run({}, async (site) => {
+      site.configure([1], ["standaloneEnabled=true", "clientPort=2181"]);
+      site.start(1);
+      await site.advance(500);
+      await site.write([1], "/data");
+      site.kill(1);
+      site.configure([1], linesOf(ALL));
+      site.start(1, 2);
+      expect(await site.serve([1, 2])).toBe(true);
+      await site.advance(RECORDED_MS);
+      site.kill(1, 2);
+      site.start(1, 3);
+      expect(await site.outcome([1, 3])).toBe("serves");
+      site.kill(1, 3);
+      site.empty(3);
+      site.start(1, 3);
+      expect(await site.outcome([1, 3])).toBe("waits for 2");
+    }));
+
   it("when three grow to five, and 1, 4 and 5 start", () =>
     Site.run({ voters: 5 }, async (site) => {
       site.configure(ALL, linesOf(ALL));
@@ -511,6 +531,31 @@ describe("with a missing log volume", () => {
       await site.loseDisks([], [], RECORDED_MS);
       const oldLogs = site.swapLogs(2);
       site.start(...ALL);
+      expect(await site.serve(ALL)).toBe(true);
+      site.kill(1);
+      await site.write([2], "/last");
+      await site.advance(RECORDED_MS);
+      site.kill(2, 3);
+      site.swapLogs(2, oldLogs);
+      site.start(1, 2);
+      expect(await site.outcome([1, 2], "/last")).toBe("stalls");
+      site.start(3);
+      expect(await site.outcome(ALL, "/last")).toBe("serves");
+    }));
+
+  it("nor does a member whose unmounted log had only sessions after its snapshot", () =>
+    Site.run({ settings: ["dataLogDir=/logs"] }, async (site) => {
+      await site.found(ALL);
+      await site.call([3], (client) => Promise.all(range(1, 600).map((n) => client.create(`/n${n}`))));
+      site.kill(2);
+      site.empty(2);
+      site.start(2);
+      expect(await site.serve(ALL)).toBe(true);
+      await site.call([2], (client) => client.sync());
+      await site.advance(RECORDED_MS);
+      site.kill(2);
+      const oldLogs = site.swapLogs(2);
+      site.start(2);
       expect(await site.serve(ALL)).toBe(true);
       site.kill(1);
       await site.write([2], "/last");
