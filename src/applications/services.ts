@@ -123,7 +123,7 @@ export function vacantService(
   if (!isVacant(znode)) return undefined;
   const isNamed = REGISTRY_NAME.test(nameOf(parentOf(znode.path) ?? "/"));
   // The parent of a lock is a container that has had children too.
-  const hadMembers = znode.cversion > 0 && (isNamed || znode.kind !== "container");
+  const hadMembers = znode.cversion > 0 && znode.kind !== "container";
   const signs = [isNamed, hasService, hadMembers].filter(Boolean).length;
   return isDeclared || signs >= 2 ? serviceOf(source.scope(), znode.path, [], 0) : undefined;
 }

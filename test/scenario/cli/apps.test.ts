@@ -149,7 +149,8 @@ test("a group whose workers have gone, and a lost run, are problems", async () =
   const client = await server.client();
   const handler = (_: string, { signal }: { signal: AbortSignal }) => once(signal, "abort");
   await new PartitionWorker(client, "/gone/group", { partitions: ["a"], handler, ...QUIET }).start();
-  await new ScheduledJob(client, "/gone/job", QUIET).run(Date.now(), () => client.close());
+  const run = new ScheduledJob(client, "/gone/job", QUIET).run(Date.now(), () => client.close());
+  await expect(run).rejects.toThrow("not held any more");
   const codes = async () => (await found("/gone")).map(({ problems }) => problems[0]?.code);
   expect(await codes()).toEqual(["no-workers", "failed-run"]);
   for (const list of await names("/gone/group/workers")) await zk.deleteAll(`/gone/group/workers/${list}`);

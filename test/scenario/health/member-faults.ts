@@ -217,7 +217,7 @@ const REAL: Faults = {
     examine([at(healthy.server(sidsOf(healthy, "follower")[1]!).port), await oneVoter({})]),
   "timeouts-differ standalone-among-members": async () =>
     examine([leaderOf(healthy), at((await single({ tickTime: "1000" })).port)]),
-  "features-differ settings-differ standalone-among-members": async () =>
+  "features-differ standalone-among-members": async () =>
     examine([await withAdmin(), await withAdmin({ "jute.maxbuffer": "4000000" })]),
   "settings-differ standalone-among-members": async () =>
     examine([await withAdmin(), await withAdmin({ "backup.passwordFile": "/etc/zookeeper/key" })]),

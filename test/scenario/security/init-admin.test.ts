@@ -32,7 +32,10 @@ test("the first administrator gets the server's own hash, disables local trust, 
   ]);
   expect((await backup("digest root:s3cr3t")).status).toBe(200);
   const denied = await backup("ip");
-  expect([denied.status, denied.headers.get("hint")]).toEqual([403, expect.stringContaining("init-admin")]);
+  expect([denied.status, denied.headers.get("hint")]).toEqual([
+    403,
+    expect.stringContaining("Only an administrator"),
+  ]);
 });
 
 test("bad input changes nothing", async () => {

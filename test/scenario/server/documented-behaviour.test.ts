@@ -48,10 +48,10 @@ describe("client", () => {
 });
 
 describe("holds", () => {
-  it("a caller whose own call fails with a connection loss sees that the lock is not held", async () => {
+  it('with "stop", a caller whose own call fails with a connection loss sees that the lock is not held', async () => {
     await using world = await RecipeWorld.start();
     const zk = await world.faulty();
-    const hold = await new Lock(zk, "/lock").acquire();
+    const hold = await new Lock(zk, "/lock", { onSuspended: "stop" }).acquire();
     world.proxy.drop("toServer");
     const seen = zk.get("/lock").catch(() => hold.isHeld);
     world.proxy.cut();
@@ -167,7 +167,7 @@ describe("set partitioner", () => {
     await using world = await RecipeWorld.start();
     const zk = await world.faulty();
     const direct = await world.client();
-    const options = { items: ["a", "b"], settleMs: 20 };
+    const options = { items: ["a", "b"], settleMs: 20, onSuspended: "stop" } as const;
     await using partitioner = new SetPartitioner(zk, "/set", options).start();
     const first = await partitioner.acquired();
     let looks = 0;

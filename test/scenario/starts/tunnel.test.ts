@@ -26,6 +26,7 @@ async function hiddenEnsemble() {
     const settings = Object.entries({
       ...LOCAL_SETTINGS,
       dataDir,
+      enforceQuota: true,
       tickTime: 2000,
       initLimit: 10,
       syncLimit: 5,

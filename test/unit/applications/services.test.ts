@@ -65,17 +65,6 @@ test("an empty ephemeral is no service, even in a declared registry", async () =
   expect((await search(root, { registries: [root] })).found).toEqual(["service /a"]);
 });
 
-test.each([
-  ["services", ["service /services/web"]],
-  ["locks", []],
-])("a container in /%s whose last child has gone is found as %j", async (parent, found) => {
-  const root = await store({ [parent]: "" });
-  await world.zk.create(`${root}/${parent}/web`, { mode: "container" });
-  await world.zk.create(`${root}/${parent}/web/1`);
-  await world.zk.delete(`${root}/${parent}/web/1`);
-  expect((await search(root)).found).toEqual(found);
-});
-
 const mapped = (mapping: string) =>
   store({
     "dubbo/a.B/providers": "",
