@@ -50,6 +50,7 @@ ln -s . menagerie
     text: serverOf("zookeeper", 2184),
   },
   "docs/reference/load.md": initialised(1),
+  "docs/guides/queues.md": initialised(1),
   "docs/guides/overload.md": initialised(1),
   "docs/guides/monitoring.md": initialised(1),
   "docs/guides/backup.md": initialised(1),
