@@ -543,30 +543,54 @@ describe("with a missing log volume", () => {
       expect(await site.outcome(ALL, "/last")).toBe("serves");
     }));
 
-  it("nor does a member whose unmounted log had only sessions after its snapshot", () =>
-    Site.run({ settings: ["dataLogDir=/logs"] }, async (site) => {
+  it.each(["only sessions", "an unrecorded change"])(
+    "nor does a member whose unmounted log had %s after its snapshot",
+    (end) =>
+      Site.run({ settings: ["dataLogDir=/logs"] }, async (site) => {
+        await site.found(ALL);
+        await site.call([3], (client) => Promise.all(range(1, 600).map((n) => client.create(`/n${n}`))));
+        site.kill(2);
+        site.empty(2);
+        site.start(2);
+        expect(await site.serve(ALL)).toBe(true);
+        await site.call([2], (client) => client.sync());
+        await site.advance(RECORDED_MS);
+        if (end !== "only sessions") await site.write([2], "/recent");
+        site.kill(2);
+        const oldLogs = site.swapLogs(2);
+        site.start(2);
+        expect(await site.serve(ALL)).toBe(true);
+        site.kill(1);
+        await site.write([2], "/last");
+        await site.advance(RECORDED_MS);
+        site.kill(2, 3);
+        site.swapLogs(2, oldLogs);
+        site.start(1, 2);
+        expect(await site.outcome([1, 2], "/last")).toBe("stalls");
+        site.start(3);
+        expect(await site.outcome(ALL, "/last")).toBe("serves");
+      }),
+  );
+
+  it.each([
+    ["yes", "stalls"],
+    ["no", "loses the write"],
+  ])("with forceSync=%s, an ensemble whose logs have all lost their end %s", (forceSync, outcome) =>
+    Site.run({ settings: ["dataLogDir=/logs", `forceSync=${forceSync}`] }, async (site) => {
       await site.found(ALL);
-      await site.call([3], (client) => Promise.all(range(1, 600).map((n) => client.create(`/n${n}`))));
-      site.kill(2);
-      site.empty(2);
-      site.start(2);
-      expect(await site.serve(ALL)).toBe(true);
-      await site.call([2], (client) => client.sync());
-      await site.advance(RECORDED_MS);
-      site.kill(2);
-      const oldLogs = site.swapLogs(2);
-      site.start(2);
-      expect(await site.serve(ALL)).toBe(true);
-      site.kill(1);
+      const earlier = ALL.map((sid) => {
+        const { disk } = site.member(sid);
+        const logs = disk.paths().filter((path) => path.startsWith("/logs/version-2/log."));
+        return logs.map((path) => [path, disk.get(path)!.slice()] as const);
+      });
       await site.write([2], "/last");
       await site.advance(RECORDED_MS);
-      site.kill(2, 3);
-      site.swapLogs(2, oldLogs);
-      site.start(1, 2);
-      expect(await site.outcome([1, 2], "/last")).toBe("stalls");
-      site.start(3);
-      expect(await site.outcome(ALL, "/last")).toBe("serves");
-    }));
+      site.kill(...ALL);
+      for (const sid of ALL) site.swapLogs(sid, earlier[sid - 1]);
+      site.start(...ALL);
+      expect(await site.outcome(ALL, "/last")).toBe(outcome);
+    }),
+  );
 });
 
 it("an observer that keeps no log has not lost one", () =>
