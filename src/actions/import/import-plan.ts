@@ -185,7 +185,12 @@ export async function planImport(
   const plan = { counts, warnings, writes, kept, oldLengths, ...checks };
   if (raisesOnlyWithWrites && writes.length === 0) return { ...plan, raises: [] };
   const recorded = new Map<string, number>();
-  for (const { path, counter } of file.znodes) if (counter) recorded.set(absolutePath(root, path), counter);
+  const parents = new Set(znodes.map(({ path }) => parentOf(path)));
+  for (const { path: relative, counter, mode } of file.znodes) {
+    const path = absolutePath(root, relative);
+    // The server deletes a container that has a counter and no children, such as one whose children are all ephemeral.
+    if (counter && (mode !== "container" || parents.has(path))) recorded.set(path, counter);
+  }
   for (const path of ephemerals) recorded.delete(path);
   const { raises, sequenced, tooHigh } = countersFor(
     znodes.map(({ path }) => path),

@@ -44,6 +44,14 @@ describe.each([
     });
   });
 
+  test("does not let the server delete a container whose children are ephemeral", async () => {
+    const at = await start();
+    await at.zk.create("/from", { mode: "container", data: "settings" });
+    await at.zk.create("/from/instance", { mode: "ephemeral" });
+    expect((await transfer(at)).code).toBe(0);
+    expect(await at.zk.exists("/to")).toMatchObject({ cversion: 0 });
+  });
+
   test("keeps containers and TTLs", async () => {
     const at = await start();
     await at.zk.create("/from", { mode: "container" });
