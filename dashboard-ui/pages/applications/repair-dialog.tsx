@@ -42,7 +42,8 @@ export function RepairDialog({ request, onDone }: { request: RepairRequest; onDo
   const problem = useSignal("");
   const handled = useSignal(0);
   const counts = useRef({ done: 0, missing: 0, unanswered: 0 }).current;
-  const isRepeated = useRef(false);
+  /** What the failed attempts at the current batch have done, and whether they may have done more. */
+  const earlier = useRef({ done: 0, isUncertain: false });
   const denial = useRef<Failure | undefined>(undefined);
   const errorOf = (failure: Failure): CallError =>
     new CallError({ ...failure, message: `${failure.message} ${outcomeText(action, counts)}` });
@@ -58,19 +59,18 @@ export function RepairDialog({ request, onDone }: { request: RepairRequest; onDo
       if (stop.aborted) throw errorOf(failureOf(stop.reason));
       const batch = ids.value!.slice(handled.value, handled.value + PATHS_MAX);
       const { done, missing, failure } = await call("repair", { path, action, ids: batch }).catch((error) => {
-        isRepeated.current ||= isUnanswered(failureOf(error));
+        earlier.current.isUncertain ||= isUnanswered(failureOf(error));
         throw error;
       });
       counts.done += done;
       // A denial may concern only one letter, so it must not keep the later batches from being repaired.
       if (failure?.code === "NOAUTH") denial.current ??= failure;
       else if (failure) {
-        isRepeated.current = true;
+        earlier.current = { done: earlier.current.done + done, isUncertain: true };
         throw errorOf(failure);
       }
-      if (isRepeated.current) counts.unanswered += missing;
-      else counts.missing += missing;
-      isRepeated.current = false;
+      counts[earlier.current.isUncertain ? "unanswered" : "missing"] += missing - earlier.current.done;
+      earlier.current = { done: 0, isUncertain: false };
       handled.value += batch.length;
     }
     if (denial.current) throw errorOf(denial.current);

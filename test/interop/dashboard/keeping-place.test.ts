@@ -134,6 +134,29 @@ test("dead letters that were retried without a reply are not said to have been m
   await tab.see("Retried 3 dead letters. For 3 of them the reply was lost");
 });
 
+test("dead letters that an interrupted request has retried are counted once", async () => {
+  await addDeadLetters(zk, "/texts", 3);
+  await using tab = await Tab.open(browser, fixture.urlOf(1));
+  const failure = { code: "UNAVAILABLE", message: "The connection was lost." };
+  await tab.page.route(
+    "**/repair",
+    async (route) => {
+      const request = route.request().postDataJSON();
+      await route.fetch({ postData: { ...request, ids: request.ids.slice(0, 2) } });
+      await route.fulfill({ json: { value: { done: 2, missing: 0, failure } } });
+    },
+    { times: 1 },
+  );
+  await tab.go("applications/texts", "410 Gone");
+  await tab.press("Retry all");
+  await skipPassword(tab);
+  await tab.see("Retry 3 dead letters?");
+  await tab.answer("Retry");
+  await tab.see("The connection was lost");
+  await tab.answer("Retry");
+  await tab.see(/^Retried 3 dead letters\.$/);
+});
+
 test("a search below an invalid path says what is wrong with it", async () => {
   await using tab = await Tab.open(browser, fixture.urlOf(1));
   await tab.go("applications");
