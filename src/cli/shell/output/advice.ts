@@ -33,6 +33,8 @@ export async function adviceFor(
     case "NONODE":
       return fullWidthAdvice(path, "path") ?? (await missingZnode(line, path, rest, exists));
     case "NODEEXISTS":
+      // The first argument of another command, such as an import's file, is not the znode that exists.
+      if (name !== "create") return undefined;
       // Hints get pasted, so none overwrites or deletes. This znode may belong to a live master.
       return lineOf(parseOptions(args, options).has("e") ? ["stat", "-w", path] : ["get", path]);
     case "NOAUTH":
