@@ -1,6 +1,9 @@
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer, type Server, type Socket } from "node:net";
 
+/** A client of a four-letter command ends its side of the connection before it reads the answer. */
+const SOCKET = { noDelay: true, allowHalfOpen: true };
+
 /**
  * A relay to a local port that delays both directions, and counts round trips in series for any protocol. Bytes that a
  * client sends after a reply of round trip N has reached it belong to round trip N + 1.
@@ -12,7 +15,7 @@ export class Link implements Disposable {
   readonly #server: Server;
 
   private constructor(port: number, roundTripMs: number) {
-    this.#server = createServer({ noDelay: true }, (client) => this.#relay(client, port, roundTripMs / 2));
+    this.#server = createServer(SOCKET, (client) => this.#relay(client, port, roundTripMs / 2));
   }
 
   static async open(port: number, roundTripMs: number): Promise<Link> {
@@ -36,7 +39,7 @@ export class Link implements Disposable {
   }
 
   #relay(client: Socket, port: number, delayMs: number): void {
-    const server = connect({ port, host: "127.0.0.1", noDelay: true });
+    const server = connect({ port, host: "127.0.0.1", ...SOCKET });
     const later = (step: () => void): void => (delayMs > 0 ? void setTimeout(step, delayMs) : step());
     let arrived = 0;
     client.on("data", (bytes) => {
@@ -58,7 +61,8 @@ export class Link implements Disposable {
       [server, client],
     ] as const) {
       this.#sockets.add(socket);
-      socket.on("error", () => {}).on("close", () => later(() => other.end()));
+      socket.on("error", () => {});
+      for (const event of ["end", "close"]) socket.on(event, () => later(() => other.end()));
     }
   }
 }
