@@ -1,5 +1,6 @@
 import { FEATURE_WORKLOADS } from "../features/workloads.ts";
 import { FIRST_MINUTE } from "../fleet/first-minute.ts";
+import { IDLE_HOLDERS } from "../fleet/idle-holders.ts";
 import { MEMORY_LIMIT } from "../fleet/memory-limit.ts";
 import { RECONNECTING_WORKLOADS } from "../fleet/reconnecting.ts";
 import { serving } from "../fleet/serving.ts";
@@ -19,7 +20,7 @@ import { tailWorkloads } from "./tails.ts";
 /** All workloads in table order, keyed by the first command-line argument. */
 export const SUITES = {
   headline: HEADLINE_WORKLOADS,
-  fleet: [...RECONNECTING_WORKLOADS, serving(), serving(2), FIRST_MINUTE, MEMORY_LIMIT],
+  fleet: [...RECONNECTING_WORKLOADS, serving(), serving(2), FIRST_MINUTE, MEMORY_LIMIT, IDLE_HOLDERS],
   member: MEMBER_WORKLOADS,
   standalone: [
     ...steadyLoads(1).map((load) => steadyWorkload(load, 1)),
