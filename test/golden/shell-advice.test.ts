@@ -125,28 +125,43 @@ describe("command-line args", () => {
       "Try: -server zk1:2181,zk2:2181/app ls /",
     ]);
   });
+});
 
-  test("reports unknown options", async () => {
-    expect(await call("--timout", "-server", server.address, "-q", "ls", "/")).toEqual([
-      "Ignored: --timout -q",
-    ]);
+describe("surplus arguments", () => {
+  test.each([
+    ["set /a some words", "words", ['Try: set /a "some words"']],
+    ["set /a some words -s", "words", ['Try: set /a "some words" -s']],
+    ["set /a “some words”", "words”", ['Try: set /a "some words"']],
+    ["set -s /a 6 7 8", "8", []],
+    ["delete /a /m", "/m", []],
+    ["deleteall /a /old", "/old", []],
+    ["setAcl /a world:anyone:r, ip:127.0.0.1:cdrwa", "ip:127.0.0.1:cdrwa", []],
+  ])("%s changes nothing", async (line, surplus, advice) => {
+    const stat = await zk.set("/a", "5");
+    const { err, exitCode } = await type(line);
+    expect(err).toEqual([`Nothing was changed, because of surplus arguments: ${surplus}`, ...advice]);
+    expect(exitCode).toBe(1);
+    expect(await zk.exists("/a")).toEqual(stat);
+  });
+
+  test.each(["get /a true /m", "sync /a /m"])("%s runs, and reports them", async (line) => {
+    const { err, exitCode } = await type(line);
+    expect([err.at(-1), exitCode]).toEqual(["Ignored: /m", 0]);
   });
 });
 
-describe("ignored args are reported", () => {
+describe("a command that has not done its job exits with 1", () => {
   test.each([
-    ["set /a some words", "some", ["Ignored: words", 'Try: set /a "some words"']],
-    ["set /a some words -s", "some", ["Ignored: words", 'Try: set /a "some words" -s']],
-    ["set /a “some words”", "“some", ["Ignored: words”", 'Try: set /a "some words"']],
-    ["set -s /a 5 6 7", "5", ["Ignored: 7"]],
-    ["get /a true /m", undefined, ["Ignored: /m"]],
-    ["sync /a /m", undefined, ["Ignored: /m"]],
-  ])("%s", async (line, data, reported) => {
-    await zk.set("/a", "5");
-    const { version } = (await zk.get("/a")).stat;
-    const { err, exitCode } = await type(line.replace("6", String(version)));
-    expect(exitCode).toBe(0);
-    expect(err.filter((text) => /^(Ignored|Try): /.test(text))).toEqual(reported);
-    if (data !== undefined) expect(Buffer.from((await zk.get("/a")).data!).toString()).toBe(data);
+    "setquota -B 10MB /a",
+    "setquota -N 0 /a",
+    "setquota -n 5 /zookeeper/quota",
+    "setAcl /a world:anyone:r,sasl:bob",
+    "setAcl /a world:anyone:CDRWA",
+    "setAcl -R -v 99 /a world:anyone:r",
+    "deleteall /zookeeper/quota",
+  ])("%s", async (line) => {
+    const stat = await zk.exists("/a");
+    expect((await type(line)).exitCode).toBe(1);
+    expect(await zk.exists("/a")).toEqual(stat);
   });
 });

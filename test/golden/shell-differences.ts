@@ -11,7 +11,7 @@ export interface ShellDifference {
   readonly nth?: number;
   /** The line to type instead, where our shell would accept what Apache rejects. */
   readonly instead?: string;
-  /** The exit code of a one-shot call, where it differs. */
+  /** The exit code of a one-shot call, or of the session that this line ends, where it differs. */
   readonly exitCode?: number;
   /** Lines that run silently afterwards, to bring the tree to its recorded state. */
   readonly repair?: readonly string[];
@@ -42,6 +42,7 @@ const USAGE_39 = "get and set have their options and usage of 3.9";
 const VERSION_WORD = "the version word of 3.4 is checked";
 const SERVER = "the server, not the shell: our server behaves as 3.9 here";
 
+const NOTHING_DROPPED = "no part of the input is dropped before a write";
 const NO_TRACE = "a sentence instead of a stack trace";
 const REASON = "the reason is reported";
 const BAD_VERSION = 'version must be a 32-bit integer, or -1 for any, not "abc"';
@@ -56,6 +57,12 @@ export const DIFFERENCES: readonly ShellDifference[] = [
     why: OLD_SPELLING,
     instead: "ls2",
     ours: { err: ["ls2 path [watch]"] },
+  },
+  {
+    at: ["T1", "create /acl5 x world:anyone:rz"],
+    why: NOTHING_DROPPED,
+    ours: { err: ["Unknown perm type: z", "KeeperErrorCode = InvalidACL", "Acl is not valid : null"] },
+    repair: ["create /acl5 x world:anyone:r"],
   },
   { at: ["T1", "rmr /a"], why: OLD_SPELLING, instead: "rmr", ours: { err: ["rmr path"] } },
   {
@@ -104,6 +111,20 @@ export const DIFFERENCES: readonly ShellDifference[] = [
         ": r",
       ],
     },
+  },
+  { at: ["T4", "quit"], why: "the last command was not run", ours: {}, exitCode: 1 },
+  {
+    at: ["T5", "create /m a world:anyone:cdrwa extra"],
+    why: NOTHING_DROPPED,
+    ours: { err: ["Nothing was changed, because of surplus arguments: extra"] },
+    repair: ["create /m a"],
+  },
+  { at: ["T6", "-server"], why: NOTHING_DROPPED, ours: { out: [] }, exitCode: 1 },
+  {
+    at: ["T6", "-unknown -server localhost:22200 ls /"],
+    why: NOTHING_DROPPED,
+    ours: { out: [], err: ["Error: unknown option -unknown. Remove it, or see --help"] },
+    exitCode: 1,
   },
   {
     at: ["T6", "-server localhost:22200 create /one a b"],

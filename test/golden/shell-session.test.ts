@@ -197,7 +197,7 @@ describe("the 3.4 syntax", () => {
     const late = await call(["set", "/x", "two", "0"]);
     expect(late.err).toContain("version No is not valid : /x");
     expect(await text("/x")).toBe("one");
-    expect((await call(["set", "/x", "three", "words"])).exitCode).toBe(0);
+    expect((await call(["set", "/x", "three", "words"])).exitCode).toBe(1);
     expect((await call(["delete", "/x/y", "7"])).err).toContain("version No is not valid : /x/y");
     expect((await call(["delete", "/x/y", "0"])).exitCode).toBe(0);
   });

@@ -102,7 +102,7 @@ async function replay(name: string, address: string): Promise<{ ours: unknown[];
   }
   if (exitCode !== undefined) {
     ours.push(["exit code", recorder.shell.exitCode]);
-    recorded.push(["exit code", exitCode]);
+    recorded.push(["exit code", differenceOf(name, "quit", 0)?.exitCode ?? exitCode]);
   }
   await recorder.shell.end();
   return { ours, recorded };
@@ -148,7 +148,7 @@ describe("the recorded transcript of Apache's zkCli 3.8.0", () => {
   });
 
   it("T6, one command at a time", async () => {
-    // One command gives an unknown name two seconds to fail, and two name the default port of localhost.
+    // One command gives an unknown name two seconds to fail, and one names the default port of localhost.
     const ours: unknown[] = [];
     const recorded: unknown[] = [];
     for (const command of readTranscript(FILES("T6")).commands) {

@@ -6,7 +6,7 @@ import { CliError, CliExit } from "../frame/cli-error.ts";
 import { guardedClient } from "../session/guarded-client.ts";
 import { jsonLine, viewOutput } from "../views/view-context.ts";
 import type { CommandContext, ShellCommand, ShellControl, ShellOptions } from "./command.ts";
-import { COMMANDS, type CommandRow, commandNamed, historicalRow } from "./command-table.ts";
+import { COMMANDS, type CommandRow, commandNamed, historicalRow, WRITE_COMMANDS } from "./command-table.ts";
 import { adviceFor, isLibraryName, withQuotedData } from "./output/advice.ts";
 import { commandError } from "./output/error-text.ts";
 import { eventLines, type ShellEvent } from "./output/event-text.ts";
@@ -92,9 +92,8 @@ export class Shell implements ShellControl {
     const isJson = wantsJson || this.options.isJson;
     const before = this.exitCode;
     try {
-      const redone = await this.#run(plain, isJson);
-      if (this.hasQuit) this.exitCode = before;
-      else if (!redone) this.exitCode = CliExit.ok;
+      const exitCode = await this.#run(plain, isJson);
+      this.exitCode = this.hasQuit ? before : exitCode;
     } catch (error) {
       const known = commandError(error);
       if (known === undefined) throw error;
@@ -105,20 +104,21 @@ export class Shell implements ShellControl {
     }
   }
 
-  /** Runs a command. Returns true after a `redo`, because the repeated command has already set the exit code. */
-  async #run([name = "", ...args]: readonly string[], isJson: boolean): Promise<boolean> {
+  /** Runs a command, and returns its exit code unless it throws. */
+  async #run([name = "", ...args]: readonly string[], isJson: boolean): Promise<number> {
     const row = isHistorical(name, args) ? historicalRow(name) : commandNamed(name);
     if (row === undefined) throw this.#unknown(name, isJson);
     const command = await row.load();
     if (row.kind === "control") await this.#execute(row, command, args, isJson);
-    if (this.hasQuit || row.name === "help") return false;
+    if (this.hasQuit || row.name === "help") return CliExit.ok;
     if (this.#connection?.isAlive !== true && !this.#isNewRejection()) {
       this.#notConnected(isJson);
-      return false;
+      return row.kind === "control" ? CliExit.ok : CliExit.failed;
     }
     this.#isUntried = false;
     if (row.kind !== "control") await this.#execute(row, command, args, isJson);
-    return row.name === "redo" && args.length > 0;
+    // The repeated command has already set the exit code.
+    return row.name === "redo" && args.length > 0 ? this.exitCode : CliExit.ok;
   }
 
   async #execute(
@@ -129,6 +129,17 @@ export class Shell implements ShellControl {
   ): Promise<void> {
     const parsed = parseOptions(args, command.options);
     if (parsed.args.length < command.argsMin) throw new CliError(synopsis(row, command));
+    const surplus = surplusOf(command, parsed.args);
+    if (surplus.length > 0 && WRITE_COMMANDS.has(row.name)) {
+      // Apache's shell drops them, so `deleteall /app /old` deletes all of /app, and unquoted data loses words.
+      const data = parsed.args.slice(1);
+      const isText =
+        row.name === "set"
+          ? surplus.length === data.length - 1
+          : row.name === "create" && !data[1]!.includes(":");
+      const advice = isText ? `\nTry: ${withQuotedData([row.name, ...args], data)}` : "";
+      throw new CliError(`Nothing was changed, because of surplus arguments: ${surplus.join(" ")}${advice}`);
+    }
     const { console, paint, timeoutMs } = this.options;
     const connection = this.#connection!;
     const signal = this.#signal;
@@ -142,7 +153,10 @@ export class Shell implements ShellControl {
       signal,
     };
     const value = await command.run(parsed, context);
-    if (!isJson) this.#nameIgnored(row, command, args, parsed.args);
+    if (!isJson && surplus.length > 0)
+      console.err(
+        `Ignored: ${row.isSecret ? "the text after the space; use quotes to include spaces" : surplus.join(" ")}`,
+      );
     if (value !== undefined) context.emit(value);
   }
 
@@ -193,24 +207,6 @@ export class Shell implements ShellControl {
       // Advice is optional. If the connection is lost or a lookup is denied, the original error is enough.
       if (commandError(failure) === undefined) throw failure;
     }
-  }
-
-  /** Warns about extra arguments. Apache's shell ignores them silently, which cuts unquoted data to its first word. */
-  #nameIgnored(
-    { name, isSecret }: CommandRow,
-    { argsMin, argsMax = argsMin, isLegacyArg }: ShellCommand,
-    typed: readonly string[],
-    args: readonly string[],
-  ): void {
-    const next = args[argsMax];
-    const ignored = args.slice(next !== undefined && isLegacyArg?.(next) ? argsMax + 1 : argsMax);
-    if (ignored.length === 0) return;
-    const { console } = this.options;
-    console.err(
-      `Ignored: ${isSecret ? "the text after the space; use quotes to include spaces" : ignored.join(" ")}`,
-    );
-    if (name === "set" && ignored.length === args.length - argsMax)
-      console.err(`Try: ${withQuotedData([name, ...typed], args.slice(1))}`);
   }
 
   #printEvent(event: ShellEvent): void {
@@ -265,6 +261,15 @@ export class Shell implements ShellControl {
       ? [...lines, `${name} ${HISTORY_COMMANDS[name as HistoryCommandName].join(" # ")}`]
       : lines;
   }
+}
+
+/** The arguments that a command has no use for. */
+function surplusOf(
+  { argsMin, argsMax = argsMin, isLegacyArg }: ShellCommand,
+  args: readonly string[],
+): string[] {
+  const next = args[argsMax];
+  return args.slice(next !== undefined && isLegacyArg?.(next) ? argsMax + 1 : argsMax);
 }
 
 /** Names that tab completion offers. */

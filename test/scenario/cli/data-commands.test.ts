@@ -122,13 +122,11 @@ describe("import", () => {
   });
 });
 
-test("the shell understands --server=, and warns of an unknown option", async () => {
+test("the shell understands --server=, and refuses an unknown option", async () => {
   const streams = { input: Readable.from([]), output: { out() {}, err() {} }, isTerminal: false };
   expect(await runZkCli([`--server=${address}`, "create", "/right"], {}, streams)).toBe(0);
-  expect(await runShell(address, ["-verbose", "create", "/warned"])).toMatchObject({
-    code: 0,
-    err: "Ignored: -verbose\nCreated /warned\n",
-  });
+  expect(await runShell(address, ["-verbose", "create", "/refused"])).toMatchObject({ code: 1 });
+  expect(await zk.exists("/refused")).toBeNull();
   expect(await zk.exists("/right")).not.toBeNull();
 });
 

@@ -48,12 +48,8 @@ export const setQuota: ShellCommand = {
   argsMin: 1,
   async run(args, context) {
     const path = args.args[0]!;
-    if (path.startsWith(QUOTA_PATH)) {
-      context.err(`cannot set a quota under the path: ${QUOTA_PATH}`);
-      return { path, limits: null };
-    }
-    const change = readLimit(args, context);
-    if (change === undefined) return { path, limits: null };
+    if (path.startsWith(QUOTA_PATH)) throw new CliError(`cannot set a quota under the path: ${QUOTA_PATH}`);
+    const change = readLimit(args);
     checkPath(path);
     if ((await context.client.exists(path)) === null) throw new CliError(`${path} does not exist.`);
     if (path === "/") throw new CliError("Path must not end with / character");
@@ -68,28 +64,22 @@ export const setQuota: ShellCommand = {
   },
 };
 
-/**
- * Parses the limit. For an invalid value it prints a message and returns undefined, and the exit code is still 0, as in
- * Apache's shell.
- */
-function readLimit(args: ParsedArgs, context: CommandContext): Partial<QuotaNumbers> | undefined {
+/** @throws CliError with the message of Apache's shell, which exits with 0 */
+function readLimit(args: ParsedArgs): Partial<QuotaNumbers> {
   const letter = Object.keys(QUOTA_FIELDS).find((name) => args.has(name))!;
   const field = QUOTA_FIELDS[letter]!;
   const text = args.value(letter) ?? "";
   const isCount = field === "count" || field === "countHardLimit";
   const max = isCount ? 2 ** 31 - 1 : Number.MAX_SAFE_INTEGER;
   const value = Number(text);
-  if (!/^[+-]?\d+$/.test(text) || Math.abs(value) > max) {
-    context.err("NumberFormatException happens when parsing the option value");
-    return undefined;
-  }
+  if (!/^[+-]?\d+$/.test(text) || Math.abs(value) > max)
+    throw new CliError("NumberFormatException happens when parsing the option value");
   if (isCount ? value > 0 : value >= 0) return { [field]: value };
-  context.err(
+  throw new CliError(
     isCount
       ? "the num quota must be greater than zero"
       : "the bytes quota must be greater than or equal to zero",
   );
-  return undefined;
 }
 
 /** Quotas cannot be nested, so this throws if an ancestor or a descendant of `path` already has one. */

@@ -13,10 +13,7 @@ const MARKER_ACL = parseAcl("world:anyone:crw");
 /** `redact path`: permanently hides all earlier values of a znode from history, feed and undo, for all users. */
 export const redact: ShellCommand = {
   argsMin: 1,
-  // Extra arguments are an error below. A warning could be missed, and their secrets would stay readable.
-  argsMax: Number.POSITIVE_INFINITY,
   async run({ args }, { client, out }) {
-    if (args.length > 1) throw new CliError("redact takes one path. Nothing was redacted");
     const path = checkPath(args[0]!);
     await requireSupport(client);
     const exists = await writeMarker(client, path).catch((error) => {

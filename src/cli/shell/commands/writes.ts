@@ -1,6 +1,6 @@
 // The commands of Apache's shell that create, change and delete znodes.
 
-import { ActionError } from "../../../actions/action-error.ts";
+import { ActionError, listed } from "../../../actions/action-error.ts";
 import { deleteSubtree } from "../../../actions/delete.ts";
 import { writeAcls } from "../../../actions/set-acl.ts";
 import { levelOrder, walk } from "../../../actions/walk/walk.ts";
@@ -166,7 +166,7 @@ export const setAcl: ShellCommand = {
   },
 };
 
-/** Sets the ACL on every znode of a subtree. If that fails for a znode, it prints the error and continues. */
+/** Sets the ACL on every znode of a subtree. If that fails for a znode, it prints the error, continues, and fails at the end. */
 async function setOnAll(
   root: string,
   acl: readonly ACL[],
@@ -177,6 +177,8 @@ async function setOnAll(
   const targets = levelOrder(await walk(client, root, { signal }), root).map((path) => ({ path, aversion }));
   const { changed, rejected } = await writeAcls(client, targets, acl, { signal });
   for (const { path, code } of rejected) context.out(keeperErrorCode(code, path));
+  if (rejected.length > 0)
+    throw new CliError(`The ACL was not set on ${listed(rejected.map(({ path }) => path))}`);
   return { path: root, changed, refused: rejected };
 }
 
@@ -190,7 +192,7 @@ export const remove: ShellCommand = {
     let version = readVersion(args.value("v"));
     if (versionArg !== undefined) {
       context.err(deprecation("delete path [version]", "delete [-v version] path"));
-      if (isVersionArg(versionArg)) version ??= readVersion(versionArg);
+      version ??= readVersion(versionArg);
     }
     await context.client.delete(checkPath(path), { version });
     return { path };
@@ -224,11 +226,11 @@ async function removeSubtree(args: ParsedArgs, context: CommandContext): Promise
   } catch (error) {
     const isRejected = error instanceof KeeperError && error.op.startsWith("delete");
     if (!isRejected && !(error instanceof ActionError)) throw error;
-    // Apache's shell reports a delete that the server rejects like this, with the exit code 0.
-    context.err("Failed to delete some node(s) in the subtree!");
+    // Apache's shell reports a delete that the server rejects with this line, but exits with 0.
+    const lines = ["Failed to delete some node(s) in the subtree!"];
     if (isRejected && error.code === "NOAUTH")
-      context.err(`Try: ${lineOf(["getAcl", parentOf(error.path!) ?? "/"])}. Nothing was deleted`);
-    return { path: root, deleted: 0, failed: 1 + (await client.countDescendants(root)) };
+      lines.push(`Try: ${lineOf(["getAcl", parentOf(error.path!) ?? "/"])}. Nothing was deleted`);
+    throw new CliError(lines.join("\n"));
   }
 }
 

@@ -38,6 +38,7 @@ export async function adviceFor(
       // Hints get pasted, so none overwrites or deletes. This znode may belong to a live master.
       return lineOf(parseOptions(args, options).has("e") ? ["stat", "-w", path] : ["get", path]);
     case "NOAUTH":
+      if (name.endsWith("quota")) return "an administrator's login, such as the admin.env of menagerie init";
       return `addauth digest USER:PASSWORD${isSession ? "" : " in an interactive shell"}, for a user who has the permission`;
     case "NOTEMPTY":
       return lineOf(["ls", path]);

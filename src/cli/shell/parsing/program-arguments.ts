@@ -10,11 +10,9 @@ export interface ProgramArguments {
   readonly clientConfiguration: string | undefined;
   readonly isJson: boolean;
   readonly isHelp: boolean;
-  /** Unknown options, which are ignored with a warning. */
-  readonly ignored: readonly string[];
   /** The single command to run. If it is empty, the shell starts a session. */
   readonly command: readonly string[];
-  /** The message for an option that lacks its value. As in Apache's shell, it is printed and the option is ignored. */
+  /** Names an unknown option, or one without its value. Without that option, a write could reach another server. */
   readonly problem: string | undefined;
 }
 
@@ -27,8 +25,7 @@ const VALUED = {
 const FLAGS: ReadonlySet<string> = new Set(["-r", "-waitforconnection", "--json", "-h", "-help", "--help"]);
 
 /**
- * Parses the options before the command. Unknown options are ignored, as in Apache's shell. `--json` is also recognised
- * after the command, but not after `--`.
+ * Parses the options before the command. `--json` is also recognised after the command, but not after `--`.
  */
 export function readArguments(args: readonly string[]): ProgramArguments {
   const values = {
@@ -60,15 +57,16 @@ function result(
   problem: string | undefined,
 ): ProgramArguments {
   const { args, isJson } = takeJson(command);
+  const unknown = [...flags].filter((flag) => !FLAGS.has(flag)).join(" ");
   return {
     ...values,
     allowsReadOnly: flags.has("-r"),
     waitsForConnection: flags.has("-waitforconnection"),
     isJson: isJson || flags.has("--json"),
     isHelp: flags.has("-h") || flags.has("-help") || flags.has("--help"),
-    ignored: [...flags].filter((flag) => !FLAGS.has(flag)),
     command: args,
-    problem,
+    problem:
+      problem ?? (unknown === "" ? undefined : `Error: unknown option ${unknown}. Remove it, or see --help`),
   };
 }
 

@@ -178,14 +178,17 @@ test("diff shows both the data and the ACL of a znode, even if its data is empty
 test("setAcl -R checks the version of each znode", async () => {
   const { root, zk, run } = await onTree("/a", "/b");
   await zk.setAcl(`${root}/a`, parseAcl("world:anyone:rraa"));
-  expect(await run("setAcl -R -v 0 /P world:anyone:ra")).toEqual(["KeeperErrorCode = BadVersion for /P/a"]);
+  expect(await run("setAcl -R -v 0 /P world:anyone:ra")).toEqual([
+    "KeeperErrorCode = BadVersion for /P/a",
+    "The ACL was not set on /P/a",
+  ]);
 });
 
 test("deleteall / deletes a chroot entirely or not at all", async () => {
   const root = await world.plant("/a", "/b", "/b/x", "/c");
   await world.protect(`${root}/b`, "r");
   const { run } = shellSession(() => world.zk.namespace(root), true);
-  expect(await run("deleteall /")).toEqual(['{"path":"/","deleted":0,"failed":5}']);
+  expect(await run("deleteall /")).toEqual([expect.stringContaining("Nothing was deleted")]);
   await world.protect(`${root}/b`, "rd");
   expect(await run("deleteall /")).toEqual(['{"path":"/","deleted":5,"failed":0}']);
   expect(await world.size(root)).toBe(0);

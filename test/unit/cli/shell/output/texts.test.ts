@@ -49,11 +49,11 @@ describe("path validation, with the messages of Apache's client", () => {
 });
 
 describe("ACLs", () => {
-  it("parses valid entries, and reports invalid ones", () => {
+  it("parses valid entries, and returns none if one is invalid", () => {
     const problems: string[] = [];
-    const acl = readAcl("digest:bob:hash=:cdrwa,foo,world:anyone:rz,ip:::1:w,", (line) =>
-      problems.push(line),
-    );
+    const read = (text: string) => readAcl(text, (line) => problems.push(line));
+    expect(read("digest:bob:hash=:cdrwa,foo,world:anyone:rz")).toEqual([]);
+    const acl = read("digest:bob:hash=:cdrwa,world:anyone:r,ip:::1:w,");
     expect(acl).toEqual([
       { perms: 31, id: { scheme: "digest", id: "bob:hash=" } },
       { perms: 1, id: { scheme: "world", id: "anyone" } },

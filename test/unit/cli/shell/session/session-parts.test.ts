@@ -17,16 +17,14 @@ const directory = mkdtempSync(join(tmpdir(), "shell-unit-"));
 afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
 describe("the shell's command line", () => {
-  it("reads options up to the command, and ignores others", () => {
-    const args = readArguments(["-r", "-unknown", "-server", "h:1/c", "-timeout", "5", "ls", "-s", "/"]);
+  it("reads options up to the command", () => {
+    const args = readArguments(["-r", "-server", "h:1/c", "-timeout", "5", "ls", "-s", "/"]);
     expect(args).toMatchObject({ server: "h:1/c", timeoutText: "5", allowsReadOnly: true, isJson: false });
     expect(args.command).toEqual(["ls", "-s", "/"]);
   });
 
-  it("continues with the defaults when an option has no value", () => {
-    const args = readArguments(["-server"]);
-    expect(args).toMatchObject({ server: "localhost:2181", command: [] });
-    expect(args.problem).toBe("Error: no argument found for option -server");
+  it("reports an option that has no value", () => {
+    expect(readArguments(["-server"]).problem).toBe("Error: no argument found for option -server");
   });
 
   it("finds --json anywhere except after --", () => {

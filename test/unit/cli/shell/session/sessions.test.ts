@@ -40,6 +40,7 @@ test("the first command reports a rejected login, and later ones that there is n
   for (const _ of [1, 2]) {
     expect(await run("sync /")).toContain("wrong password");
     expect(await run("sync / --json")).toEqual(['{"error":{"message":"Not connected"}}']);
+    expect(shell.exitCode).toBe(1);
     await shell.connect(undefined);
   }
 });
@@ -76,13 +77,25 @@ function offlineProgram() {
 }
 
 test("all credentials go to the named servers, and to no others", async () => {
-  const { start, err } = offlineProgram();
-  const args = "--auth a:1 -server b:2 --auth=b:2 --password=secret -r version".split(" ");
+  const { start } = offlineProgram();
+  const args = "--auth a:1 -server b:2 --auth=b:2 -r version".split(" ");
   await shellCommand({ args, variables: { MENAGERIE_SERVER: "a:1" } });
   const { optionsFor } = (start.mock.contexts[0] as Shell).options;
   expect(optionsFor!("b:2")).toMatchObject({ auth: [{ auth: "a:1" }, { auth: "b:2" }], readOnly: "allowed" });
   expect(optionsFor!("a:1").auth).toBeUndefined();
-  expect(err.mock.calls).toEqual([["Ignored: --password=...\n"]]);
+});
+
+test.each([
+  [
+    "--dry-run --password=secret deleteall /app",
+    "unknown option --dry-run --password=.... Remove it, or see --help",
+  ],
+  ["-timeout", "no argument found for option -timeout"],
+])("the shell does not start with %s", async (line, problem) => {
+  const { start, err } = offlineProgram();
+  expect(await shellCommand({ args: line.split(" "), variables: { MENAGERIE_SERVER: "a:1" } })).toBe(1);
+  expect(err.mock.calls).toEqual([[`Error: ${problem}\n`]]);
+  expect(start).not.toHaveBeenCalled();
 });
 
 test("the client configuration of the environment applies together with its server", async () => {
