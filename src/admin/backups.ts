@@ -55,5 +55,5 @@ export interface Backups {
   rejection(credential: AdminCredential, isLocalProgram: boolean): string | undefined;
   read(caller: HttpCaller, query: BackupQuery): Promise<BackupReply>;
   snapshot(caller: HttpCaller): Promise<TakenSnapshot>;
-  restore(caller: HttpCaller, stream: AsyncIterable<Uint8Array>): Promise<Restored>;
+  restore(caller: HttpCaller, stream: AsyncIterable<Uint8Array>, keepsSessions: boolean): Promise<Restored>;
 }

@@ -85,7 +85,7 @@ export const ADMIN_COMMANDS: Readonly<Record<string, AdminCommand>> = {
   observers,
   /**
    * [Replaces all data](../guides/backup.md#use-apaches-snapshot-and-restore-commands) with the snapshot in the request
-   * body.
+   * body, and ends its sessions unless `keep_sessions=true`.
    */
   restore,
   /** Only for other members: what the [rules](../guides/rules.md) have matched on this server. */

@@ -75,13 +75,14 @@ export class BackupService implements Backups {
     });
   }
 
-  restore(caller: HttpCaller, stream: AsyncIterable<Uint8Array>): Promise<Restored> {
+  restore(caller: HttpCaller, stream: AsyncIterable<Uint8Array>, keepsSessions: boolean): Promise<Restored> {
     const { config, ports, metrics, restorer, timeline } = this.#context;
     return this.#run("restore", config.admin.allowsRestore, caller, async () => {
       const startedMs = ports.clock.now().elapsedMs;
       this.#requireRestorable();
       const claim = (ports.workingMemory ?? UNLIMITED_MEMORY).claim("restore");
       const { database, bytes, warnings } = await this.#receive(stream, claim).finally(() => claim.release());
+      if (!keepsSessions) database.endSessions();
       const snapshotZxid = database.lastProcessedZxid;
       await this.#requireSpace(bytes);
       const { keepRules } = await import("../../backup/keep-rules.ts");

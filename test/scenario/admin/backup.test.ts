@@ -90,7 +90,10 @@ describe("restore", () => {
     await zk.create("/dropped");
     const before = zk.lastZxid;
     const suspended = zk.when("suspended");
-    expect(await fixture.restore(backup)).toMatchObject({ status: 200, last_zxid: before - 1 });
+    expect(await fixture.restore(backup, "?keep_sessions=true")).toMatchObject({
+      status: 200,
+      last_zxid: before - 1,
+    });
     await suspended;
     await zk.create("/later");
     expect([zk.lastZxid, String(zk.session!.id)]).toEqual([before + 2, String(session)]);

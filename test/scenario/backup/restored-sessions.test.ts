@@ -61,8 +61,12 @@ test("a restore into a new server skips the epochs that the lost one may have ha
   expect(epochOf((await (await client()).create("/b")).stat.czxid)).toBe(1001);
 });
 
-test("Apache's command keeps the sessions", async () => {
-  const { restore, snapshot, client } = await backedUp();
-  await restore(snapshot);
-  expect(await namesOf(await client())).toContain("lock");
+test.each([
+  ["", ["container", "ttl"]],
+  ["?keep_sessions=true", ["container", "lock", "ttl"]],
+])("the admin command restore%s leaves %j", async (query, names) => {
+  const { restore, snapshot, client, command } = await backedUp();
+  await restore(snapshot, query);
+  expect(await namesOf(await client())).toEqual(names);
+  expect((await command("monitor")).digest_mismatches_count).toBe(0);
 });

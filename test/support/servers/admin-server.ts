@@ -68,8 +68,8 @@ export async function startWithAdmin(
       if (!response.ok) throw new Error(await response.text());
       return Buffer.from(await response.arrayBuffer());
     },
-    async restore(bytes: Uint8Array) {
-      const response = await http("/commands/restore", {
+    async restore(bytes: Uint8Array, query = "") {
+      const response = await http(`/commands/restore${query}`, {
         method: "POST",
         headers: AS_SUPER,
         body: Uint8Array.from(bytes),

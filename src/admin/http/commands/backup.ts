@@ -16,15 +16,16 @@ export const snapshot: AdminCommand = {
   },
 };
 
-/** Replaces all data by the snapshot in the request's body. */
+/** Replaces all data by the snapshot in the request's body, and ends its sessions unless `keep_sessions=true`. */
 export const restore: AdminCommand = {
   aliases: ["rest"],
   method: "POST",
   needsServer: true,
   requires: ADMINISTRATOR,
   takesStream: true,
-  async run({ backups, caller, stream }) {
-    const { snapshotZxid, zxid, warnings } = await backups.restore(caller, stream);
+  async run({ backups, caller, stream, parameters }) {
+    const keepsSessions = parameters.get("keep_sessions") === "true";
+    const { snapshotZxid, zxid, warnings } = await backups.restore(caller, stream, keepsSessions);
     const fields = { last_zxid: snapshotZxid, ...(warnings.length > 0 && { warnings }) };
     return { ...respond(fields), headers: { restore_zxid: zxidText(zxid) } };
   },
