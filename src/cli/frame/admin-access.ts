@@ -73,18 +73,26 @@ async function ownMemberUrl(
 
 /**
  * The AdminServer on this machine's default port, if the command line names no server and one responds there. With it,
- * `backup` and `restore` need no flag on a server's own host, whatever its client port is.
+ * `backup` and `restore` need no flag on a server's own host, whatever its client port is. A server on the default client
+ * port takes precedence, because all other commands use that one.
  */
-export async function localAdmin(flags: AdminFlags, variables: Variables): Promise<string | undefined> {
+export async function localAdmin(
+  flags: AdminFlags,
+  variables: Variables,
+  defaults = { adminPort: DEFAULT_PORT, server: serverOf({}, {}) },
+): Promise<string | undefined> {
   if ((flags.admin ?? flags.server) !== undefined || variables.MENAGERIE_SERVER) return undefined;
   const tls = tlsFilesOf(flags, variables);
-  const url = `${tls === undefined ? "http" : "https"}://127.0.0.1:${DEFAULT_PORT}/commands`;
+  const url = `${tls === undefined ? "http" : "https"}://127.0.0.1:${defaults.adminPort}/commands`;
   const identity = await pemIdentity(tls);
   const response = await fetchCommand(new URL(`${url}/ruok`), {
     timeoutMs: PROBE_TIMEOUT_MS,
     identity,
   }).catch(() => undefined);
-  return /"command"\s*:\s*"ruok"/.test(response?.text ?? "") ? url : undefined;
+  if (!/"command"\s*:\s*"ruok"/.test(response?.text ?? "")) return undefined;
+  const [server] = addressesOf(defaults.server);
+  const usual = await discoverAdmin(server!, transportOptionsOf(flags, variables));
+  return usual.url ?? ("hasReported" in usual && usual.hasReported ? undefined : url);
 }
 
 async function urlsOf(flags: AdminFlags, variables: Variables, client: ConnectOptions): Promise<URL[]> {
