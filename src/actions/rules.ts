@@ -69,6 +69,12 @@ export async function addRule(
   replaced?: RuleStatus,
 ): Promise<string> {
   const { rules, expired } = await currentRules(client);
+  const [, pattern] = /^subtree (\S*\*\S*)/.exec(rule.rule) ?? [];
+  if (pattern !== undefined && (await client.exists(pattern).catch(absence)) === null)
+    throw new ActionError(
+      `Nothing was changed, because a path has no wildcards, and there is no znode ${pattern}. Name the parent: a rule covers its whole subtree.`,
+      "BADARGUMENTS",
+    );
   const data = new TextEncoder().encode(JSON.stringify({ ...rule, by: await authorOf(client) }));
   if (data.length > STORED_RULE_BYTES_MAX)
     throw new ActionError(

@@ -32,19 +32,18 @@ export async function directorySource(
   rejectPendingInstall(snapDir, names);
   if (snapshotNames(names).length === 0) throw reject("has no snapshot: name the dataDir of a server");
   // A backup of the snapshot alone would silently lack all recent writes. Known damage is reported instead.
-  const lacksLog = dataLogDir === undefined && logNames(names).length === 0;
-  if (lacksLog && (await markedDamage(disk, snapDir)) === undefined) {
-    throw reject(
-      "has no txn log: add --data-log-dir. If the server has not written yet, name this dataDir there",
-    );
-  }
   const logs = logNames(await disk.list(logDir));
   if (logs.length === 0 && logNames(names).length > 0)
     throw reject(`has txn logs, and ${logDir} has none: leave out --data-log-dir`);
-  if (logs.length === 0)
-    warn(
-      `${logDir} has no txn log, so the backup lacks any write after the last snapshot. Check --data-log-dir`,
+  const isUnwritten = dataLogDir !== undefined && logDir === snapDir;
+  if (logs.length === 0 && !isUnwritten && (await markedDamage(disk, snapDir)) === undefined) {
+    const step = dataLogDir === undefined ? ": add" : `, and neither has ${logDir}: correct`;
+    throw reject(
+      `has no txn log${step} --data-log-dir. If the server has not written yet, name this dataDir there`,
     );
+  }
+  if (logs.length === 0)
+    warn(`${logDir} has no txn log, so the backup lacks any write after the last snapshot`);
   if (names.includes("currentEpoch")) {
     warn(
       `${dataDir} belongs to a member of an ensemble. Its log can lack the newest writes, or end with txns that ` +

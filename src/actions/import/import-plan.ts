@@ -159,10 +159,14 @@ export async function planImport(
     const keepsAcl = `Existing znodes keep their ACL, which allows more than the specified ACL for ${listed(tooOpen)}. Restrict them with: menagerie acl set`;
     if (tooOpen.length > 0 && existing !== "keep") throw new ImportError(keepsAcl, "CONFLICT");
     if (tooOpen.length > 0) warnings.push(keepsAcl);
-    if (exposed.length > 0)
-      warnings.push(
-        `The ACL for the new ${listed(exposed)} lets more users read than the ACL of the parent. Unless that is intended, restrict it with: menagerie acl set`,
+    const opens = `The ACL for the new ${listed(exposed)} lets more users read than the ACL of the parent.`;
+    if (exposed.length > 0 && defaultAcl === "inherited")
+      throw new ImportError(
+        `${opens} Pass the parent's ACL as --acl, or publish the data with --acl world:anyone:cdrwa`,
+        "CONFLICT",
       );
+    if (exposed.length > 0)
+      warnings.push(`${opens} Unless that is intended, restrict it with: menagerie acl set`);
   }
   // A copy or a move to a new path restores nothing.
   const isRestore = root === file.root || counts.created < znodes.length;

@@ -111,7 +111,10 @@ describe("menagerie backup and restore", () => {
     expect(await run("backup", { dataDir: "/data", dataLogDir: "/empty" })).toMatch(/^exit 1.*leave out/s);
     disk.put("/member/version-2/snapshot.0", disk.get("/data/version-2/snapshot.0")!);
     disk.put("/member/version-2/currentEpoch", Buffer.from("1"));
-    expect(await run("backup", { dataDir: "/member", dataLogDir: "/empty", json: true })).toMatch(
+    expect(await run("backup", { dataDir: "/member", dataLogDir: "/empty" })).toMatch(
+      /^exit 1.*neither has/s,
+    );
+    expect(await run("backup", { dataDir: "/member", dataLogDir: "/member", json: true })).toMatch(
       /"warnings":.*has no txn log.*never committed/,
     );
   });

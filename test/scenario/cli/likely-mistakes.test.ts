@@ -1,5 +1,5 @@
 import { execFileSync } from "node:child_process";
-import { writeFileSync } from "node:fs";
+import { existsSync, writeFileSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { expect, test } from "vitest";
 import { digestAcl, formatAcl } from "../../../src/client/index.ts";
@@ -81,11 +81,12 @@ test("create refuses redirected input only if it has no data", async () => {
 test.each([
   ["*.log\n", true],
   ["/*\r\n!/zoo.cfg\r\n", false],
-])("init with the .gitignore %j warns of its keys: %s", async (text, warns) => {
+])("init with the .gitignore %j is refused for its keys: %s", async (text, isRefused) => {
   const dir = directoryWith();
   writeFileSync(`${dir}/.gitignore`, text);
   const { code, err } = await menagerie(`init zk1.invalid --dir ${dir}`);
-  expect([code, err.includes("private keys")]).toEqual([0, warns]);
+  expect([code, err.includes("private keys")]).toEqual([Number(isRefused), isRefused]);
+  expect(existsSync(`${dir}/certs`)).toBe(!isRefused);
 });
 
 test("initialize warns of an id that is no number", async () => {

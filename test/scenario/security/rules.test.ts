@@ -84,7 +84,11 @@ test("a suggested rule is tried, enforced on every member, kept through a restar
 
   await clientOf(addresses[2]!, "batch-1");
   expect(await rule("add identity digest:batch-1 block")).toMatchObject({ code: 0, err: "" });
-  for (const selector of ["subtree /kafka/*", "identity digest:batch-*", "address 192.0.2.1", "session 0x1"])
+  expect(await rule("add subtree /kafka/* write=nobody")).toMatchObject({
+    code: 1,
+    err: expect.stringContaining("no wildcards"),
+  });
+  for (const selector of ["subtree /kafak", "identity digest:batch-*", "address 192.0.2.1", "session 0x1"])
     expect(await rule(`add ${selector} block`)).toMatchObject({
       code: 0,
       err: expect.stringContaining("matches no"),

@@ -69,11 +69,11 @@ const FLAG_SETTINGS = [
 export function init({ args, flags, variables, output }: Invocation<InitFlags>): number {
   const directory = resolve(flags.dir);
   try {
-    output.out(flags.add ? addHosts(directory, args, variables) : create(directory, args, flags));
-    if (!/^\/?\*$/m.test(readIfThere(directory, ".gitignore") ?? ""))
-      output.err(
-        `Warning: the existing .gitignore was kept, and may let Git take the private keys. It needs these lines:\n${IGNORE_FILE}`,
+    if (!/^\/?\*$/m.test(readIfThere(directory, ".gitignore") ?? IGNORE_FILE))
+      throw new CliError(
+        `Nothing was changed, because the .gitignore in ${directory} may let Git take the private keys. Delete it, or give it these lines:\n${IGNORE_FILE}`,
       );
+    output.out(flags.add ? addHosts(directory, args, variables) : create(directory, args, flags));
     return CliExit.ok;
   } catch (error) {
     if (!(error instanceof CertsError || (error instanceof Error && "syscall" in error)))

@@ -85,11 +85,11 @@ test.each([..."cdrwa"])(
   },
 );
 
-test("an open znode below an unreadable parent causes a warning", async () => {
-  const { warnings } = await plan(targetWith({ "/p": "unreadable" }), [{ path: "" }], {
-    root: "/p/r",
-    defaultAcl: "inherited",
-  });
+test("an open znode below an unreadable parent needs an explicit ACL", async () => {
+  const below = (defaultAcl: string[] | "inherited") =>
+    plan(targetWith({ "/p": "unreadable" }), [{ path: "" }], { root: "/p/r", defaultAcl });
+  await expect(below("inherited")).rejects.toThrow(/new \/p\/r lets more users read.*--acl/);
+  const { warnings } = await below(["world:anyone:cdrwa"]);
   expect(warnings).toEqual([expect.stringContaining("new /p/r lets more users read")]);
 });
 

@@ -130,11 +130,11 @@ describe("certs", () => {
 test("init keeps a checkout's settings, accepts an empty data directory, and can add a local host", async () => {
   const data = directoryWith({ "1": null, "127.0.0.1": null });
   const { run, read } = await ensemble(`127.0.0.1 --data-dir ${data}`, {
-    ".gitignore": "mine\n",
+    ".gitignore": "# mine\n/*\n",
     "zoo.cfg": "backup.to=/mine\n",
   });
   expect([read(".gitignore"), read("127.0.0.1/zoo.cfg").match(/^backup\.to=.*/gm)]).toEqual([
-    "mine\n",
+    "# mine\n/*\n",
     ["backup.to=/mine"],
   ]);
   expect(await run("init --add 127.0.0.2")).toMatchObject({
