@@ -42,7 +42,7 @@ const HINTS: Partial<Record<string, string>> = {
     "the ACL is empty, has an unknown scheme or an id that its scheme does not take, or uses `auth` on a connection without an identity",
   NOTREADONLY: "the server is in read-only mode: wait for the state `connected`",
   UNIMPLEMENTED: "the server does not know or has not enabled this (TTL znodes need extendedTypesEnabled)",
-  QUOTAEXCEEDED: "the quota of this subtree is used up",
+  QUOTAEXCEEDED: "the quota of this subtree is used up: delete data, or raise it with setquota",
   APIERROR: "the tree has reached the memory limit of the servers (treeMemoryLimit): delete znodes",
   RECONFIGDISABLED: "set reconfigEnabled=true on the servers",
   NOWATCHER: "there is no such watch on this path",

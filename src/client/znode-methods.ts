@@ -223,7 +223,7 @@ export abstract class ZnodeMethods extends SessionMethods {
   }
 
   /**
-   * Deletes a znode and all its descendants. It first checks that all of them may be listed and deleted, and otherwise
+   * Deletes a znode and all its descendants. It first checks that their ACLs allow that, and otherwise
    * deletes nothing. A subtree of more than `batchSize` znodes takes several txns, so its deletion is not atomic.
    * @throws KeeperError NONODE, NOAUTH, NOTEMPTY (other clients keep creating children)
    * @throws MisuseError if `path` is "/"

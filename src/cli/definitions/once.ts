@@ -11,7 +11,7 @@ export const once = defineCommand<OnceFlags>({
   summary: "run a scheduled command on one machine of a fleet",
   details:
     "Put the same line into each machine's crontab. The first machine to claim the due time runs your command and returns its exit code. " +
-    "The others exit with 77, or with --skip-exit-code, and print nothing unless that run has already failed. " +
+    "The others exit with 77, or with --skip-exit-code. Under cron, they print nothing unless that run has already failed. " +
     "Let a systemd timer accept that code with SuccessExitStatus=77, and a Kubernetes CronJob with --skip-exit-code 0. " +
     "If the previous run has not ended, a later one has started, this machine's clock is far ahead, or the ensemble is unavailable, the run is skipped, and the exit code is 75. " +
     "A run whose machine dies is not repeated. " +

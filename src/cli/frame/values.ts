@@ -31,6 +31,7 @@ export function seconds(lowest: number, highest: number): (text: string) => numb
   return (text) => {
     const value = (parseDuration(text, 1000) ?? Number.NaN) / 1000;
     if (value >= lowest && value <= highest) return value;
+    if (/\dM$/.test(text)) throw new Error("M is ambiguous. Write m for minutes, or d for days.");
     throw new Error(`Write a duration from ${lowest} to ${highest} seconds, such as 30, 30s or 5m.`);
   };
 }

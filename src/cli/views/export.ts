@@ -41,7 +41,10 @@ export async function exportToFile(
   try {
     await writePrivately(file, `${text}\n`);
   } catch (error) {
-    throw new CliError(`cannot write ${file}: ${(error as Error).message}`);
+    const { message, code } = error as NodeJS.ErrnoException;
+    const advice =
+      code === "EACCES" ? ". Allow writes to its directory too, or redirect standard output" : "";
+    throw new CliError(`cannot write ${file}: ${message}${advice}`);
   }
   context.out(`Exported ${exported.znodes.length} znodes of ${path} to ${file}`);
   return { path, file, znodes: exported.znodes.length };

@@ -100,7 +100,7 @@ function requiredSchemes(
     reader.problems.push({
       key: "enforce.auth.enabled",
       reason: "zookeeper.enforce.auth.enabled is true zookeeper.enforce.auth.schemes must be  configured.",
-      advice: "Add a line like enforce.auth.schemes=digest",
+      advice: "Add a line like enforce.auth.schemes=sasl",
     });
   }
   for (const scheme of required) {

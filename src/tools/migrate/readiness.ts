@@ -39,7 +39,7 @@ function serverProblem(state: ServerReport): string | undefined {
   const { name, role, numbers } = state;
   if (!isServing(state)) return undefined;
   if (role === "standalone")
-    return `${name} is standalone, so it cannot be replaced without downtime. See "One server" in docs/guides/migration.md.`;
+    return `${name} is standalone, so it cannot be replaced without downtime. See "Migrate a standalone server" in docs/guides/migration.md.`;
   if (isApache(state, "3.5.0"))
     return `${name} is too old to share an ensemble with Menagerie. Upgrade it to 3.5 or later.`;
   const hasCounters = "watch_count" in numbers && (role !== "leader" || "synced_followers" in numbers);

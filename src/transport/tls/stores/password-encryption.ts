@@ -95,7 +95,7 @@ async function decrypted(algorithm: Asn1 | undefined, data: Buffer, password: st
     const derived = await inTurns(hashRepeatedly(pbes1, input, stretching.iterations));
     return decipher("des-ede3-cbc", tripleDesKey(derived.subarray(0, 8)), derived.subarray(8, 16), data);
   }
-  throw new Error(`it is encrypted with an unsupported algorithm (${oid})`);
+  throw new Error(`it is encrypted with an unsupported algorithm (${oid}). Export it again with AES`);
 }
 
 async function decryptPbes2(
@@ -109,7 +109,7 @@ async function decryptPbes2(
   const derive = PBES2_DERIVATIONS[oidOf(derivationName)];
   if (derive === undefined || cipher === undefined) {
     const names = `${oidOf(derivationName)}, ${oidOf(cipherName)}`;
-    throw new Error(`it is encrypted with an unsupported algorithm (${names})`);
+    throw new Error(`it is encrypted with an unsupported algorithm (${names}). Export it again with AES`);
   }
   const [name, keyBytes] = cipher;
   const key = await DERIVATIONS.run(() => derive(partsOf(parameters), password, keyBytes));
