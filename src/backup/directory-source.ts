@@ -1,4 +1,5 @@
 import { Buffer } from "node:buffer";
+import { resolve } from "node:path";
 import type { Clock, Disk } from "../base/ports.ts";
 import { HistoryReader } from "../history/history-reader.ts";
 import { type ServerDirectories, versionDirectories } from "../storage/directory/data-directory.ts";
@@ -35,7 +36,7 @@ export async function directorySource(
   const logs = logNames(await disk.list(logDir));
   if (logs.length === 0 && logNames(names).length > 0)
     throw reject(`has txn logs, and ${logDir} has none: leave out --data-log-dir`);
-  const isUnwritten = dataLogDir !== undefined && logDir === snapDir;
+  const isUnwritten = dataLogDir !== undefined && resolve(logDir) === resolve(snapDir);
   if (logs.length === 0 && !isUnwritten && (await markedDamage(disk, snapDir)) === undefined) {
     const step = dataLogDir === undefined ? ": add" : `, and neither has ${logDir}: correct`;
     throw reject(

@@ -14,6 +14,7 @@ export type Discovery =
       readonly url?: undefined;
       readonly problem: string;
       readonly hasReported: boolean;
+      readonly isUnreachable?: true;
       /** It listens only on the loopback interface of another machine. */
       readonly isOnOtherLoopback?: true;
     };
@@ -32,7 +33,7 @@ export async function discoverAdmin(server: ServerAddress, client: ConnectOption
     if (/^Zookeeper version: (?!.*menagerie)/.test(await member.word("srvr"))) return silent;
   } catch (error) {
     const { message, code } = error as NodeJS.ErrnoException;
-    return unknown(`is unreachable (${message || code}): check --server`);
+    return { ...unknown(`is unreachable (${message || code}): check --server`), isUnreachable: true };
   }
   for (let attempt = 1; ; attempt++) {
     const location = parseLocation(await member.word(ADMIN_WORD).catch(() => ""));

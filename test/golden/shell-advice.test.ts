@@ -40,6 +40,10 @@ describe("a line that fails", () => {
     ["create /a data", "get /a"],
     ["create -e /a data", "stat -w /a"],
     ["create /new data world:anyone", "create /new data world:anyone:cdrwa"],
+    [
+      "create /new data world:anyone:rz",
+      "an ACL of the form scheme:id:perms, such as digest:user:hash:cdrwa",
+    ],
     ["setAcl /a anyone", "an ACL of the form scheme:id:perms, such as digest:user:hash:cdrwa"],
     ["setAcl /a auth::cdrwa", "addauth digest user:password, then run this command again"],
     [
@@ -133,6 +137,7 @@ describe("surplus arguments", () => {
     ["set /a some words -s", "words", ['Try: set /a "some words" -s']],
     ["set /a “some words”", "words”", ['Try: set /a "some words"']],
     ["set -s /a 6 7 8", "8", []],
+    ["set -v -1 /a retries 5", "5", ['Try: set -v -1 /a "retries 5"']],
     ["delete /a /m", "/m", []],
     ["deleteall /a /old", "/old", []],
     ["setAcl /a world:anyone:r, ip:127.0.0.1:cdrwa", "ip:127.0.0.1:cdrwa", []],

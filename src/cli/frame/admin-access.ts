@@ -92,7 +92,7 @@ export async function localAdmin(
   if (!/"command"\s*:\s*"ruok"/.test(response?.text ?? "")) return undefined;
   const [server] = addressesOf(defaults.server);
   const usual = await discoverAdmin(server!, transportOptionsOf(flags, variables));
-  return usual.url ?? ("hasReported" in usual && usual.hasReported ? undefined : url);
+  return "isUnreachable" in usual ? url : usual.url;
 }
 
 async function urlsOf(flags: AdminFlags, variables: Variables, client: ConnectOptions): Promise<URL[]> {

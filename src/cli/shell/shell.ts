@@ -11,7 +11,7 @@ import { adviceFor, isLibraryName, withQuotedData } from "./output/advice.ts";
 import { commandError } from "./output/error-text.ts";
 import { eventLines, type ShellEvent } from "./output/event-text.ts";
 import { synopsis, usageLines } from "./output/usage.ts";
-import { parseOptions } from "./parsing/option-parser.ts";
+import { type ParsedArgs, parseOptions } from "./parsing/option-parser.ts";
 import { takeJson } from "./parsing/program-arguments.ts";
 import { tokenize } from "./parsing/tokenize.ts";
 import { ShellConnection } from "./session/shell-connection.ts";
@@ -111,14 +111,15 @@ export class Shell implements ShellControl {
     const command = await row.load();
     if (row.kind === "control") await this.#execute(row, command, args, isJson);
     if (this.hasQuit || row.name === "help") return CliExit.ok;
+    // A repeated command has already set the exit code.
+    const exitCode = row.name === "redo" && args.length > 0 ? this.exitCode : CliExit.ok;
     if (this.#connection?.isAlive !== true && !this.#isNewRejection()) {
       this.#notConnected(isJson);
-      return row.kind === "control" ? CliExit.ok : CliExit.failed;
+      return row.kind === "control" ? exitCode : CliExit.failed;
     }
     this.#isUntried = false;
     if (row.kind !== "control") await this.#execute(row, command, args, isJson);
-    // The repeated command has already set the exit code.
-    return row.name === "redo" && args.length > 0 ? this.exitCode : CliExit.ok;
+    return exitCode;
   }
 
   async #execute(
@@ -129,7 +130,7 @@ export class Shell implements ShellControl {
   ): Promise<void> {
     const parsed = parseOptions(args, command.options);
     if (parsed.args.length < command.argsMin) throw new CliError(synopsis(row, command));
-    const surplus = surplusOf(command, parsed.args);
+    const surplus = surplusOf(command, parsed);
     if (surplus.length > 0 && WRITE_COMMANDS.has(row.name)) {
       // Apache's shell drops them, so `deleteall /app /old` deletes all of /app, and unquoted data loses words.
       const data = parsed.args.slice(1);
@@ -264,12 +265,11 @@ export class Shell implements ShellControl {
 }
 
 /** The arguments that a command has no use for. */
-function surplusOf(
-  { argsMin, argsMax = argsMin, isLegacyArg }: ShellCommand,
-  args: readonly string[],
-): string[] {
-  const next = args[argsMax];
-  return args.slice(next !== undefined && isLegacyArg?.(next) ? argsMax + 1 : argsMax);
+function surplusOf({ argsMin, argsMax = argsMin, isLegacyArg }: ShellCommand, parsed: ParsedArgs): string[] {
+  const next = parsed.args[argsMax];
+  // The option -v replaces the version argument of ZooKeeper 3.4.
+  const isLegacy = next !== undefined && !parsed.has("v") && isLegacyArg?.(next);
+  return parsed.args.slice(isLegacy ? argsMax + 1 : argsMax);
 }
 
 /** Names that tab completion offers. */

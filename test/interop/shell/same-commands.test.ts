@@ -40,6 +40,7 @@ const SERVERS: Readonly<Record<string, () => Promise<Server>>> = {
 const REPLACED: Readonly<Record<string, string>> = {
   // Differs on purpose: test/golden/shell-differences.ts.
   "delete /d/k 9": "delete /d/k",
+  "create /acl5 x world:anyone:rz": "create /acl5 x world:anyone:r",
   // Apache's shell prints from another thread, which may be late: after the `printwatches on` that follows.
   "set /a/b silent": "set /a silent",
 };

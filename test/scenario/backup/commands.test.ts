@@ -114,7 +114,7 @@ describe("menagerie backup and restore", () => {
     expect(await run("backup", { dataDir: "/member", dataLogDir: "/empty" })).toMatch(
       /^exit 1.*neither has/s,
     );
-    expect(await run("backup", { dataDir: "/member", dataLogDir: "/member", json: true })).toMatch(
+    expect(await run("backup", { dataDir: "/member", dataLogDir: "/member/", json: true })).toMatch(
       /"warnings":.*has no txn log.*never committed/,
     );
   });

@@ -1,3 +1,5 @@
+import { once } from "node:events";
+import { type AddressInfo, createServer } from "node:net";
 import { expect, test } from "vitest";
 import { localAdmin } from "../../../src/cli/frame/admin-access.ts";
 import { freePort } from "../../support/free-port.ts";
@@ -11,5 +13,8 @@ test("the default AdminServer is used only if no server has the default client p
     localAdmin({}, {}, { adminPort: other.adminPort!, server: `127.0.0.1:${port}` });
   expect(await chosenWith(usual.clientPort!)).toBe(`http://127.0.0.1:${usual.adminPort}/commands`);
   expect(await chosenWith(withoutAdmin.clientPort!)).toBeUndefined();
+  await using apache = createServer((socket) => socket.resume().end("Zookeeper version: 3.9.7\n"));
+  await once(apache.listen(0, "127.0.0.1"), "listening");
+  expect(await chosenWith((apache.address() as AddressInfo).port)).toBeUndefined();
   expect(await chosenWith(await freePort())).toBe(`http://127.0.0.1:${other.adminPort}/commands`);
 });

@@ -284,7 +284,7 @@ describe("redact", () => {
     for (const path of ["/ann", "/ann/gone/too"])
       expect(await redact(address, path, "bob:pw")).toMatchObject(failure("You need ADMIN"));
     expect(await redact(`${address}/ann`, "/k")).toMatchObject(failure("without a chroot"));
-    expect(await redact(address, "/ann /other")).toMatchObject(failure("takes one path"));
+    expect(await redact(address, "/ann /other")).toMatchObject(failure("surplus arguments"));
     expect(await ann.exists(REDACTIONS_PATH)).toBeNull();
     expect(await redact(address, "/ann")).toMatchObject({ code: 0 });
     await expect(bob.set(markerOf("/ann"), "")).rejects.toMatchObject({ code: "NOAUTH" });

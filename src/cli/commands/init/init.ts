@@ -69,10 +69,6 @@ const FLAG_SETTINGS = [
 export function init({ args, flags, variables, output }: Invocation<InitFlags>): number {
   const directory = resolve(flags.dir);
   try {
-    if (!/^\/?\*$/m.test(readIfThere(directory, ".gitignore") ?? IGNORE_FILE))
-      throw new CliError(
-        `Nothing was changed, because the .gitignore in ${directory} may let Git take the private keys. Delete it, or give it these lines:\n${IGNORE_FILE}`,
-      );
     output.out(flags.add ? addHosts(directory, args, variables) : create(directory, args, flags));
     return CliExit.ok;
   } catch (error) {
@@ -83,6 +79,13 @@ export function init({ args, flags, variables, output }: Invocation<InitFlags>):
       CliExit.badConfiguration,
     );
   }
+}
+
+function requireIgnoredKeys(directory: string): void {
+  if (!/^\/?\*$/m.test(readIfThere(directory, ".gitignore") ?? IGNORE_FILE))
+    throw new CliError(
+      `Nothing was changed, because the .gitignore in ${directory} may let Git take the private keys. Delete it, or give it these lines:\n${IGNORE_FILE}`,
+    );
 }
 
 function create(directory: string, names: readonly string[], flags: InitFlags): string {
@@ -105,6 +108,7 @@ function create(directory: string, names: readonly string[], flags: InitFlags): 
       "EXISTS",
     );
   }
+  requireIgnoredKeys(directory);
   requireNoData(plan, plan.hosts);
   const steps = nextSteps(plan, plan.hosts, false);
   const defaults = initialSettings(plan) + NEW_ENSEMBLE_SETTINGS;
@@ -156,6 +160,7 @@ function addHosts(directory: string, names: readonly string[], variables: Variab
       `${directory} has no ensemble to add to. Name the directory that menagerie init wrote with --dir.`,
     );
   requireLoadedEnsemble(saved, variables);
+  requireIgnoredKeys(directory);
   const issued = issuedIds(directory);
   const hosts = newHosts(names, saved.hosts, issued.at(-1)?.id);
   const plan = {

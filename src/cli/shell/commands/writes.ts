@@ -124,7 +124,7 @@ export const set: ShellCommand = {
   async run(args, context) {
     const [path = "", text = "", versionArg] = args.args;
     let version = readVersion(args.value("v"));
-    if (version === undefined && isVersionArg(versionArg)) {
+    if (versionArg !== undefined) {
       context.err(deprecation("set path data [version]", "set [-s] [-v version] path data"));
       version = readVersion(versionArg);
     }
@@ -192,7 +192,7 @@ export const remove: ShellCommand = {
     let version = readVersion(args.value("v"));
     if (versionArg !== undefined) {
       context.err(deprecation("delete path [version]", "delete [-v version] path"));
-      version ??= readVersion(versionArg);
+      version = readVersion(versionArg);
     }
     await context.client.delete(checkPath(path), { version });
     return { path };

@@ -172,9 +172,9 @@ function validAcl(line: readonly string[], rest: readonly string[]): string {
   const fullWidth = fullWidthAdvice(acl, "acl");
   if (fullWidth !== undefined) return fullWidth;
   if (acl.startsWith("auth:")) return "addauth digest user:password, then run this command again";
+  if (!isSetAcl && acl === "world:anyone")
+    return lineOf(line.map((arg) => (arg === acl ? `${acl}:cdrwa` : arg)));
   if (isSetAcl || acl.includes(":"))
-    return isSetAcl
-      ? "an ACL of the form scheme:id:perms, such as digest:user:hash:cdrwa"
-      : lineOf(line.map((arg) => (arg === acl ? "world:anyone:cdrwa" : arg)));
+    return "an ACL of the form scheme:id:perms, such as digest:user:hash:cdrwa";
   return withQuotedData(line, rest);
 }

@@ -41,6 +41,8 @@ test("the first command reports a rejected login, and later ones that there is n
     expect(await run("sync /")).toContain("wrong password");
     expect(await run("sync / --json")).toEqual(['{"error":{"message":"Not connected"}}']);
     expect(shell.exitCode).toBe(1);
+    await run("redo 0");
+    expect(shell.exitCode).toBe(1);
     await shell.connect(undefined);
   }
 });
