@@ -1,5 +1,6 @@
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { installNode } from "../../../scripts/install-cached.mjs";
 import { installDebianPackages } from "./debian.mjs";
 import { cached, PeerInstallError, run } from "./step.mjs";
 
@@ -8,24 +9,26 @@ const HERE = import.meta.dirname;
 const PYTHON_PACKAGES = [
   "kazoo==2.11.0",
   "pure-sasl==0.6.2",
-  "pytest==8.4.2",
+  "pytest==9.2.0",
   "pytest-timeout==2.4.0",
-  "objgraph==3.6.2",
+  "objgraph==3.7.0",
 ];
 /** kazoo's own tests need these for their certificates, for Kerberos and for the other event loops. */
 const KAZOO_TEST_PACKAGES = [
-  "pyOpenSSL==24.2.1",
+  "pyOpenSSL==26.5.1",
   "pyjks==20.0.0",
   "kerberos==1.3.1",
-  "gevent==24.11.1",
-  "eventlet==0.39.1",
+  "gevent==26.9.0",
+  "eventlet==0.41.4",
 ];
 /** Compiling all modules of a package takes longer than the tests need for those that they import. */
 const PIP_INSTALL = ["-m", "pip", "install", "--quiet", "--no-input", "--no-compile"];
 /** Maven and javac end before the optimising compiler pays. */
 const SHORT_JVM = ["-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"];
-const KERBEROS_VERSION = "7.1.0";
+const KERBEROS_VERSION = "8.0.0";
 const NPM_CLIENTS = { zookeeper: "7.3.0", "node-zookeeper-client": "1.1.3" };
+/** The addon of the package `zookeeper` does not compile for Node.js 26. */
+const NPM_CLIENTS_NODE = "24.24.1";
 
 /** Apache 3.8 as packaged by Debian. The jar's manifest names its dependencies, and slf4j-simple enables logging. */
 const APACHE_38_JARS = "/usr/share/java/zookeeper.jar:/usr/share/java/slf4j-simple.jar";
@@ -49,7 +52,7 @@ function installKazooTestPackages(cache) {
 
 /** Installs ClickHouse as a library, for its ZooKeeper client. Its dependencies serve only other output formats. */
 function installClickHouse(cache) {
-  const chdb = "chdb-core==26.9.0";
+  const chdb = "chdb-core==26.12.0";
   cached(cache, "clickhouse", [chdb], (directory) => {
     run(chdb, "python3", [...PIP_INSTALL, "--no-deps", "-t", directory, chdb]);
   });
@@ -87,20 +90,20 @@ function installMavenJars(cache, name, pomName) {
   });
 }
 
-function installNpmClients(cache) {
-  return cached(cache, "npm", [NPM_CLIENTS, process.version], (directory) => {
+function installNpmClients(cache, node) {
+  return cached(cache, "npm", [NPM_CLIENTS, NPM_CLIENTS_NODE], (directory) => {
     const manifest = { private: true, dependencies: NPM_CLIENTS };
     writeFileSync(join(directory, "package.json"), JSON.stringify(manifest));
     const peer = "npm packages zookeeper and node-zookeeper-client";
     // Otherwise node-gyp downloads the headers, which needs more than a registry.
-    const env = { npm_config_nodedir: dirname(dirname(process.execPath)) };
+    const env = { npm_config_nodedir: dirname(dirname(node)), PATH: `${dirname(node)}:${process.env.PATH}` };
     run(peer, "npm", ["install", "--no-audit", "--no-fund", "--ignore-scripts=false"], {
       cwd: directory,
       env,
     });
     // The first is a native addon, and only loading it proves that it was built.
     const load = "require('zookeeper'); require('node-zookeeper-client')";
-    run(peer, process.execPath, ["-e", load], { cwd: directory });
+    run(peer, node, ["-e", load], { cwd: directory });
   });
 }
 
@@ -189,6 +192,9 @@ function compileSaslC(cache, secureC) {
     const libraries = ["libzookeeper.a", "-lsasl2", "-lssl", "-lcrypto", "-lpthread", "-lm"];
     const args = [
       "-w",
+      // zk_sasl.c lacks this header.
+      "-include",
+      "string.h",
       ...defines,
       ...folders,
       "-o",
@@ -219,7 +225,8 @@ export function installPeers(cache) {
   const python = installKazoo(cache);
   const maven = installMavenJars(cache, "maven", "pom.xml");
   const discovery = installMavenJars(cache, "maven-discovery", "discovery-pom.xml");
-  const npm = installNpmClients(cache);
+  const npmNode = installNode(NPM_CLIENTS_NODE);
+  const npm = installNpmClients(cache, npmNode);
   const apache39 = join(maven, "*");
   const withDiscovery = `${apache39}:${join(discovery, "*")}`;
   const peers = {
@@ -228,7 +235,7 @@ export function installPeers(cache) {
     zkCliClassPath: unpackBareCli(cache),
     pythonPath: python,
     npmDirectory: npm,
-    npmNode: process.execPath,
+    npmNode,
     javaPrograms38: `${compileJava(cache, "java-3.8", ["java"], APACHE_38_JARS)}:${APACHE_38_JARS}`,
     javaPrograms39: `${compileJava(cache, "java-3.9", ["java", "curator"], apache39)}:${apache39}`,
     recipePrograms: `${compileJava(cache, "java-recipes", ["../recipes/peers"], withDiscovery)}:${withDiscovery}`,
