@@ -15,6 +15,7 @@ import {
 /** Projects do not extend the root, because an inherited `maxWorkers` would override `--maxWorkers`. */
 function project(test: TestProjectInlineConfiguration["test"]): TestProjectInlineConfiguration {
   return {
+    extends: false,
     resolve: { alias: PACKAGE_NAMES },
     plugins: NATIVE_SOURCES,
     test: {
@@ -23,7 +24,7 @@ function project(test: TestProjectInlineConfiguration["test"]): TestProjectInlin
       hookTimeout: 300_000,
       env: NO_EXTRA_CAS,
       ...SHARED_PROCESS,
-      experimental: MODULE_CACHE,
+      ...MODULE_CACHE,
       ...test,
     },
   };
@@ -45,7 +46,7 @@ export default defineConfig(
           project({ name: "simulation", ...filesOf("simulation"), execArgv: [] }),
         ],
         maxWorkers: WORKERS,
-        experimental: MODULE_CACHE,
+        ...MODULE_CACHE,
       },
     },
 );

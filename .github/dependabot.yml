@@ -11,12 +11,8 @@ updates:
       minor-and-patch:
         update-types: [minor, patch]
     ignore:
-      # Their next major versions do not support Node.js 20.19.
+      # Its major version follows `engines`.
       - dependency-name: "@types/node"
-        update-types: ["version-update:semver-major"]
-      - dependency-name: commander
-        update-types: ["version-update:semver-major"]
-      - dependency-name: "*vitest*"
         update-types: ["version-update:semver-major"]
 
   - package-ecosystem: npm

@@ -1,13 +1,6 @@
 /** The first command-line argument. */
 export type SuiteName =
-  | "headline"
-  | "fleet"
-  | "member"
-  | "standalone"
-  | "ensemble"
-  | "bulk"
-  | "proxy"
-  | "features";
+  "headline" | "fleet" | "member" | "standalone" | "ensemble" | "bulk" | "proxy" | "features";
 
 /** The servers that can be measured. `baseline` is another build of Menagerie. */
 export type SubjectName = "apache" | "baseline" | "menagerie";

@@ -13,7 +13,7 @@ if not defined NODE set "NODE=node"
 
 "%NODE%" --version >nul 2>&1
 if errorlevel 1 (
-  echo Error: node could not be found in PATH. Node.js 20.19 or newer is needed. 1>&2
+  echo Error: node could not be found in PATH. Node.js 26 or newer is needed. 1>&2
   exit /b 1
 )
 if not exist "%~dp0..\dist\bin\zk-server.js" (

@@ -1,7 +1,7 @@
 // Installs what only some checks need into .cache/, once: other versions of Node.js, and users' tools.
 // Folders with a manifest of their own get their packages in place.
 
-import { execFileSync, spawnSync } from "node:child_process";
+import { execFileSync } from "node:child_process";
 import {
   chmodSync,
   copyFileSync,
@@ -13,16 +13,13 @@ import {
   rmSync,
   writeFileSync,
 } from "node:fs";
-import { delimiter, dirname, join } from "node:path";
+import { join } from "node:path";
 
 const ROOT = join(import.meta.dirname, "..");
 const CACHE = join(ROOT, ".cache/package");
 
-/** One release of each supported line of Node.js, from the oldest that the package runs on to the newest. */
-export const NODE_VERSIONS = ["20.19.0", "22.24.0", "24.23.0", "26.15.1"];
-
-/** The version that the manual recommends, and on which the interop tests and the drills run. */
-export const RECOMMENDED_NODE = NODE_VERSIONS.at(-1);
+/** The oldest release of Node.js that the package runs on, and the newest that it is tested with. */
+export const NODE_VERSIONS = ["26.0.0", "26.15.1"];
 
 /** Returns a directory in which these npm packages are installed. Several processes may call this at once. */
 export function installCached(name, packages) {
@@ -70,18 +67,4 @@ export function installNode(version) {
   const name = `node-${platform === "darwin" && process.arch === "arm64" ? "bin-" : ""}${platform}-${process.arch}`;
   const directory = installCached(`node-${version}`, { [name]: version });
   return join(directory, "node_modules", name, process.platform === "win32" ? "bin/node.exe" : "bin/node");
-}
-
-/** Runs this version of Node.js in the checkout, and returns its exit code. Its children find it as `node`. */
-export function runOnNode(version, args) {
-  const node = installNode(version);
-  const env = { ...process.env, PATH: `${dirname(node)}${delimiter}${process.env.PATH}` };
-  console.log(`running on Node.js ${version}`);
-  const { status, error } = spawnSync(node, args, {
-    cwd: ROOT,
-    env,
-    stdio: ["ignore", "inherit", "inherit"],
-  });
-  if (error !== undefined) throw error;
-  return status ?? 1;
 }

@@ -3,9 +3,9 @@
 //   node scripts/interop.mjs [--install-only] [--outputFile.json FILE] [vitest filters and options...]
 //
 // Peers are installed into .cache/interop (Debian packages into the system, which needs root) and kept for the next
-// run. If a peer cannot be installed, the run names it and exits with code 1: nothing is skipped. The tests and
-// our servers run on the recommended version of Node.js.
+// run. If a peer cannot be installed, the run names it and exits with code 1: nothing is skipped.
 
+import { spawnSync } from "node:child_process";
 import { mkdirSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -13,7 +13,6 @@ import { Command } from "commander";
 import { totalsOf } from "../.ci/totals.mjs";
 import { installPeers } from "../test/interop/peers/install.mjs";
 import { PeerInstallError } from "../test/interop/peers/step.mjs";
-import { RECOMMENDED_NODE, runOnNode } from "./install-cached.mjs";
 
 const ROOT = dirname(dirname(fileURLToPath(import.meta.url)));
 const CACHE = join(ROOT, ".cache/interop");
@@ -48,12 +47,13 @@ function runTests() {
   const config = ["run", "--config", join(ROOT, "test/interop/vitest.interop.config.ts")];
   // A reporter that is named twice reports twice.
   const args = new Set(["--reporter=default", "--reporter=json", `--outputFile.json=${report}`]);
-  return runOnNode(RECOMMENDED_NODE, [
-    vitest,
-    ...config,
-    ...args,
-    ...command.args.filter((arg) => !args.has(arg)),
-  ]);
+  const own = command.args.filter((arg) => !args.has(arg));
+  return (
+    spawnSync(process.execPath, [vitest, ...config, ...args, ...own], {
+      cwd: ROOT,
+      stdio: ["ignore", "inherit", "inherit"],
+    }).status ?? 1
+  );
 }
 
 install();

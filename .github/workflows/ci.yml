@@ -21,29 +21,23 @@ env:
 
 jobs:
   test:
-    name: Tests on Node.js ${{ matrix.node }}, ${{ matrix.os }}
+    name: Tests on ${{ matrix.os }}
     runs-on: ${{ matrix.os }}
     timeout-minutes: 90
     strategy:
       fail-fast: false
       matrix:
-        node: [20, 22, 24, 26]
-        os: [ubuntu-latest]
-        include:
-          - node: 26
-            os: macos-latest
+        os: [ubuntu-latest, macos-latest]
     steps:
       - uses: actions/checkout@v6
         with:
           persist-credentials: false
       - uses: actions/setup-node@v6
         with:
-          node-version: ${{ matrix.node }}
+          node-version: 26
           cache: npm
       - run: npm ci
       - run: npm test
-      - if: env.FULL && runner.os == 'Linux'
-        run: .ci/run --full unit integration
 
   checks:
     name: ${{ matrix.steps }}
@@ -56,13 +50,13 @@ jobs:
           - steps: typecheck lint api workflows shell quick unit
           - steps: integration
           - steps: simulation
-          - steps: releases newest threads threads-24 streams macos
+          - steps: releases threads streams macos
           - steps: peers package
           - { steps: peers interop --shard=1/2, privileged: true }
           - { steps: peers interop --shard=2/2, privileged: true }
     # Every job gets what .ci/run requires: Debian, root, micromamba and the git history.
     container: &debian
-      image: node:20-bookworm
+      image: node:26-bookworm
       options: --init ${{ matrix.privileged && '--privileged' || '' }}
     steps: &run-steps
       - uses: actions/checkout@v6

@@ -130,5 +130,4 @@ export interface FailoverResult {
 export type JobResult = LoadResult | FailoverResult | undefined;
 
 export type LoadReply =
-  | { readonly ok: true; readonly result: JobResult }
-  | { readonly ok: false; readonly error: string };
+  { readonly ok: true; readonly result: JobResult } | { readonly ok: false; readonly error: string };

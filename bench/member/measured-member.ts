@@ -61,7 +61,7 @@ export class MeasuredMember implements AsyncDisposable {
     await member.replaceFleet(settings, [member.server]);
     if (hasThreads && member.#ioThreads !== ioThreads)
       throw new Error(
-        `the server has ${member.#ioThreads} of ${ioThreads} I/O threads, which need Node.js 24 or 26`,
+        `the server has ${member.#ioThreads} of ${ioThreads} I/O threads, which need a recent Node.js 26`,
       );
     await member.#warm(side, context.options.warmup);
     return member;

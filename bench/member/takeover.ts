@@ -43,7 +43,7 @@ export async function takeOver(
 export async function largestFleet(takeover: Takeover, guess: number): Promise<number> {
   let largest = Number.NaN;
   let hasLost = false;
-  for (let size = guess; size >= SESSIONS_MIN && size <= SESSIONS_MAX; ) {
+  for (let size = guess; size >= SESSIONS_MIN && size <= SESSIONS_MAX;) {
     if ((await takeOver(takeover, size)).lost > 0) hasLost = true;
     else largest = size;
     if (hasLost && largest > 0) break;

@@ -114,7 +114,7 @@ async function largeValues(context: BenchContext): Promise<Measured> {
 /** Visits every znode with one getChildren2, whose Stat has the size. Resolves with their number. */
 async function plainWalk(zk: Client, root: string): Promise<number> {
   let count = 0;
-  for (let level = [root]; level.length > 0; ) {
+  for (let level = [root]; level.length > 0;) {
     const paths = level;
     const next: string[] = [];
     await forEachIndex(paths.length, WALK_PIPELINE, async (at) => {

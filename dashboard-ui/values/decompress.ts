@@ -16,7 +16,7 @@ export async function decompress(bytes: Bytes): Promise<Bytes> {
   const unpacker = new DecompressionStream(compression === "gzip" ? "gzip" : "deflate");
   const reader = new Blob([bytes]).stream().pipeThrough(unpacker).getReader();
   const pieces: Bytes[] = [];
-  for (let size = 0; size <= UNPACKED_BYTES_MAX; ) {
+  for (let size = 0; size <= UNPACKED_BYTES_MAX;) {
     const { done, value } = await reader.read().catch(() => {
       throw new Error(`The data begins like ${compression} but cannot be unpacked.`);
     });

@@ -264,7 +264,7 @@ groups:
         annotations:
           condition: io-threads-recommended
           summary: "{{ $labels.instance }}: A thread that serves TLS clients is 85 % busy, or connections have waited over 2 s, while a processor is idle."
-          description: Handshakes and encryption limit the server, although its machine could do more. If most clients use TLS, set ioThreads to a number and restart the server. Threads need a recent Node.js 24 or 26.
+          description: Handshakes and encryption limit the server, although its machine could do more. If most clients use TLS, set ioThreads to a number and restart the server. Threads need a recent Node.js 26.
       - alert: MenagerieSlowDisk
         expr: increase((menagerie_fsync_seconds_count - ignoring (le) menagerie_fsync_seconds_bucket{le="0.5"})[5m:]) > 0
         labels:

@@ -87,7 +87,7 @@ export class Deployment {
   /** The paths of all znodes that streams have created, with parents before their children. */
   async paths(): Promise<string[]> {
     const found: string[] = [];
-    for (let level = ["/t", "/zookeeper/quota/t"]; level.length > 0; ) {
+    for (let level = ["/t", "/zookeeper/quota/t"]; level.length > 0;) {
       const replies = await this.sendAll(level.map((path) => wire.getChildren(path)));
       level = level.flatMap((path, index) => {
         const reply = new Unpacker(replies[index]!.subarray(12));

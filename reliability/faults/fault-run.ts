@@ -115,7 +115,7 @@ export class FaultRun {
   /** Yields rounds of all faults, each round in a new random order. */
   *#schedule(faults: readonly InjectableFault[]): Generator<InjectableFault> {
     for (let round = 0; ; round++) {
-      for (const left = [...faults]; left.length > 0; ) {
+      for (const left = [...faults]; left.length > 0;) {
         if (round > 0 && this.#now() > this.#recording.options.minutes * 60_000) return;
         yield left.splice(this.#rng.below(left.length), 1)[0]!;
       }

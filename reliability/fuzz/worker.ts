@@ -71,7 +71,7 @@ function newInput(): Buffer {
 
 const reachedByCorpus = await run(corpus);
 coverage?.learn(reachedByCorpus);
-for (let size = BATCH_MIN; made.size < job.inputs; ) {
+for (let size = BATCH_MIN; made.size < job.inputs;) {
   const hasNewRequest = await keepNewCoverage(
     Array.from({ length: Math.min(size, job.inputs - made.size) }, newInput),
   );

@@ -15,6 +15,7 @@ export default defineConfig({
     testTimeout: 120_000,
     hookTimeout: 20_000,
     execArgv: ["--max-old-space-size=1500"],
-    experimental: { fsModuleCache: true, fsModuleCachePath: ".cache/modules" },
+    fsModuleCache: true,
+    fsModuleCachePath: ".cache/modules",
   },
 });

@@ -4,8 +4,8 @@ import { readFileSync } from "node:fs";
 import { connect } from "node:net";
 import { resolve } from "node:path";
 import { createInterface } from "node:readline";
-import { getFn, startTests } from "@vitest/runner";
 import { TestRunner, vi } from "vitest";
+import { startTests } from "vitest/internal/browser";
 import { confineToOwnPorts } from "../../test/support/own-ports.ts";
 
 // Tests may replace the globals with fake timers.
@@ -59,7 +59,7 @@ class OneTrial extends TestRunner {
         if (idleMs() - this.before.idleMs > this.trial.idleMsMax)
           fail(new Error("hang: the test waits forever"));
       }, 200);
-      Promise.resolve(getFn(test)()).then(done, fail);
+      Promise.resolve(TestRunner.getTestFn(test)()).then(done, fail);
     }).finally(() => clearInterval(watch));
   }
 

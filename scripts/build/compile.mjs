@@ -7,7 +7,7 @@ import { dirname, join } from "node:path";
 import { build, transform } from "esbuild";
 import { isOnRequestPath, withPlainClasses } from "./plain-classes.mjs";
 
-export const TARGET = "node20.19";
+export const TARGET = "node26";
 
 const SOURCE = /[\\/](src|sim)[\\/].*\.ts$/;
 

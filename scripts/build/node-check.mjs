@@ -1,10 +1,11 @@
-// The check with which every entry point begins. It tests the function that all of them need, and not the version
-// number, so that it rejects only a Node.js on which they would crash. Its syntax must suit old versions.
+// The check with which every entry point begins. Its syntax must suit old versions of Node.js. Bun and Deno report
+// the version of Node.js that they imitate, which says little about their features, so they are not rejected.
 
 // A bundled package may have a variable named `process`.
 const PROCESS = "globalThis.process";
-const MESSAGE = `"Menagerie needs Node.js 20.19 or a later 20, or 22.12 or later. This is " + ${PROCESS}.version + "."`;
-const IS_TOO_OLD = `typeof ${PROCESS}.getBuiltinModule !== "function"`;
+const VERSIONS = `${PROCESS}.versions`;
+const MESSAGE = `"Menagerie needs Node.js 26 or later. This is " + ${PROCESS}.version + "."`;
+const IS_TOO_OLD = `parseInt(${VERSIONS}.node, 10) < 26 && !${VERSIONS}.bun && !${VERSIONS}.deno`;
 
 export const PROGRAM_CHECK = `if (${IS_TOO_OLD}) { console.error(${MESSAGE}); ${PROCESS}.exit(1); }`;
 export const LIBRARY_CHECK = `if (${IS_TOO_OLD}) throw new Error(${MESSAGE});`;

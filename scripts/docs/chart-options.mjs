@@ -5,7 +5,7 @@ const DECODED = "[+-]?([0-9]+|(0[xX]|#)[0-9a-fA-F]+)";
 
 /** The last accepted integer between an accepted one and `end`. */
 function boundOf(accepts, inside, end) {
-  for (let outside = end; !accepts(end); ) {
+  for (let outside = end; !accepts(end);) {
     const middle = inside + Math.trunc((outside - inside) / 2);
     if (middle === inside) return inside;
     if (accepts(middle)) inside = middle;

@@ -204,7 +204,7 @@ class ScheduleRun {
 
   async #recover(): Promise<boolean> {
     let unsettledAtMs = this.#nowMs;
-    for (const endMs = this.#nowMs + RECOVERY_MAX_MS; this.#nowMs < endMs; ) {
+    for (const endMs = this.#nowMs + RECOVERY_MAX_MS; this.#nowMs < endMs;) {
       await this.#cluster.clock.advance(500);
       const areServing = this.#members.every(({ isOn, peer }) => !isOn || peer!.isServing);
       if (!areServing) unsettledAtMs = this.#nowMs;

@@ -68,7 +68,7 @@ export class Restores implements Feature {
 function backUp(database: Database): Backup {
   const encoder = new SnapshotEncoder(database.snapshotSource(), { isLastZxidWritten: true });
   const parts: Uint8Array[] = [];
-  for (let isDone = false; !isDone; ) {
+  for (let isDone = false; !isDone;) {
     const out = new JuteWriter();
     isDone = encoder.step(out, 64 * 1024);
     parts.push(out.bytes());

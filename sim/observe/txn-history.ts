@@ -110,7 +110,7 @@ export class TxnHistory {
       return `${show(zxid)} is said to be committed, but is not among those committed up to ${show(this.tip)}`;
     }
     const chain: KnownTxn[] = [];
-    for (let at = zxid; at !== this.tip; ) {
+    for (let at = zxid; at !== this.tip;) {
       const txn = this.#txns.get(at);
       if (txn === undefined)
         return `${show(zxid)} is said to be committed, but nobody ever logged ${show(at)}`;

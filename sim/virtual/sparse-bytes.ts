@@ -94,7 +94,7 @@ export class SparseBytes {
     length: number,
     visit: (page: number, from: number, count: number, done: number) => void,
   ): void {
-    for (let done = 0; done < length; ) {
+    for (let done = 0; done < length;) {
       const from = (position + done) % PAGE_BYTES;
       const count = Math.min(PAGE_BYTES - from, length - done);
       visit((position + done - from) / PAGE_BYTES, from, count, done);

@@ -95,7 +95,7 @@ export class AclRounds {
     const remaining: AclTarget[] = [];
     this.#confirmed.clear();
     await this.#client.sync("/");
-    for (let tops = [this.#root]; tops.length > 0; ) {
+    for (let tops = [this.#root]; tops.length > 0;) {
       const denied: string[] = [];
       await inParallel(tops, async (top) => {
         try {

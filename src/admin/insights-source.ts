@@ -14,8 +14,7 @@ import type { TopTraffic } from "./top-traffic.ts";
 
 /** The caller of a command. A member of the ensemble sees everything, and filters it for its own caller. */
 export type CommandViewer =
-  | "member"
-  | { readonly caller: HttpCaller; readonly credential: AdminCredential | null };
+  "member" | { readonly caller: HttpCaller; readonly credential: AdminCredential | null };
 
 /** The source of the responses in `insights.ts`, whose types the browser also uses. */
 export interface Insights {

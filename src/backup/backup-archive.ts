@@ -100,7 +100,7 @@ export class BackupArchive {
   chainTo(last: Part | DamagedPart, catalog: Catalog): Part[] {
     const byName = new Map(catalog.map((entry) => [entry.name, entry]));
     const chain: Part[] = [];
-    for (let entry = last; ; ) {
+    for (let entry = last; ;) {
       if (!isReadable(entry)) throw entry.problem;
       chain.push(entry);
       if (entry.parent === null) return chain.reverse();

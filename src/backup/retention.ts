@@ -50,7 +50,7 @@ export async function prune(
   const replacedBy = (full: Part) => expired.filter((name) => isOfEarlierSeries(name, full.name));
   const isCounted = (full: Part): boolean => !isPartial(full) && full.regularMs === undefined;
   const checked = new Set<Part>();
-  for (let fulls = allFulls.filter(isCounted).reverse(); ; ) {
+  for (let fulls = allFulls.filter(isCounted).reverse(); ;) {
     const oldestKept = fulls.slice(keepCount - 1).find((full) => hasAge(full, keepCount - 1));
     if (oldestKept === undefined) return [];
     const replaced = replacedBy(oldestKept);

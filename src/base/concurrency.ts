@@ -14,7 +14,7 @@ const WINDOW_PARTS = 4;
 /** Requests each item of `source` while the one before is being used. `source` is not closed after an early exit. */
 export async function* readAhead<T>(source: AsyncIterable<T>): AsyncGenerator<T, void, undefined> {
   const items = source[Symbol.asyncIterator]();
-  for (let item = await items.next(); item.done !== true; ) {
+  for (let item = await items.next(); item.done !== true;) {
     const next = items.next();
     // A failure is reported when the consumer gets to this item, which it may never do.
     next.catch(() => {});

@@ -137,7 +137,7 @@ function* flush(folder: string): Steps {
 }
 
 async function run(steps: Steps): Promise<void> {
-  for (let step = steps.next(); !step.done; ) {
+  for (let step = steps.next(); !step.done;) {
     const [name, ...args] = step.value;
     step = await (promisify(fs[name]) as (...args: unknown[]) => Promise<number>)(...args).then(
       (result) => steps.next(result),
@@ -147,7 +147,7 @@ async function run(steps: Steps): Promise<void> {
 }
 
 function runSync(steps: Steps): void {
-  for (let step = steps.next(); !step.done; ) {
+  for (let step = steps.next(); !step.done;) {
     const [name, ...args] = step.value;
     try {
       step = steps.next(Reflect.apply(fs[`${name}Sync`], undefined, args));

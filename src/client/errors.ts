@@ -135,14 +135,7 @@ export class KeeperError extends ZooKeeperError {
  * - `rejected`: the peer closed the connection before replying to the handshake.
  */
 export type ConnectionFailure =
-  | "unresolved"
-  | "refused"
-  | "unreachable"
-  | "timeout"
-  | "tls"
-  | "protocol"
-  | "lost"
-  | "rejected";
+  "unresolved" | "refused" | "unreachable" | "timeout" | "tls" | "protocol" | "lost" | "rejected";
 
 /**
  * A connection could not be established or was lost. Calls that have not been sent yet do not fail with this error;

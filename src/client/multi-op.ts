@@ -36,8 +36,7 @@ export type ReadSuccess<O extends ReadOp> = O extends GetOp
 
 /** The result of one read in a `multiRead`. Each read can fail independently, so check `isOk`. */
 export type ReadResult<O extends ReadOp> =
-  | ReadSuccess<O>
-  | { readonly isOk: false; readonly error: KeeperError };
+  ReadSuccess<O> | { readonly isOk: false; readonly error: KeeperError };
 
 /** The results of `multiRead([...])`, in the order of the operations. */
 export type ReadResults<T extends readonly ReadOp[]> = { -readonly [I in keyof T]: ReadResult<T[I]> };

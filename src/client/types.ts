@@ -13,13 +13,7 @@ import type { Zxid } from "../protocol/zxid.ts";
  * - `authFailed`, `closed`: the client has ended and will not reconnect.
  */
 export type ClientState =
-  | "connecting"
-  | "connected"
-  | "connectedReadOnly"
-  | "suspended"
-  | "expired"
-  | "authFailed"
-  | "closed";
+  "connecting" | "connected" | "connectedReadOnly" | "suspended" | "expired" | "authFailed" | "closed";
 
 /** The credentials of a session. Any client that has them can resume the session, in this process or another. */
 export interface Session {

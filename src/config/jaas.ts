@@ -103,7 +103,7 @@ class TokenReader {
   readonly openQuoteLine: number | undefined;
 
   constructor(text: string) {
-    for (let at = 0; at < text.length; ) {
+    for (let at = 0; at < text.length;) {
       const last = this.#tokens.at(-1);
       const isPath =
         last?.kind === "symbol" && last.text === "=" && matchAt(UNQUOTED_PATH, text, at) !== null;

@@ -124,13 +124,7 @@ export interface Tick {
 
 /** What can happen to an open connection, besides a frame. */
 export type ConnectionInput =
-  | ConnectionClosed
-  | CloseConnection
-  | InputUnread
-  | Leaving
-  | OutputBlocked
-  | OutputChecked
-  | OutputTaken;
+  ConnectionClosed | CloseConnection | InputUnread | Leaving | OutputBlocked | OutputChecked | OutputTaken;
 
 /** Everything that can happen to a server machine. */
 export type Input =

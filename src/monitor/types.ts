@@ -11,14 +11,7 @@ import type {
 
 /** `looking` responds but does not serve. `unknown` has not responded yet, or does not disclose its role. */
 export type MemberRole =
-  | "leader"
-  | "follower"
-  | "observer"
-  | "standalone"
-  | "read-only"
-  | "looking"
-  | "unreachable"
-  | "unknown";
+  "leader" | "follower" | "observer" | "standalone" | "read-only" | "looking" | "unreachable" | "unknown";
 
 /** The least and the most by which a server's clock can be ahead of the reader's. */
 export interface ClockOffset {

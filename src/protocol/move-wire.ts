@@ -129,7 +129,7 @@ function trailerOf(payload: Uint8Array, at: number): number | undefined {
 }
 
 function* trailerFields(payload: Uint8Array, start: number): Iterable<Uint8Array> {
-  for (let at = start; at + 8 <= payload.length; ) {
+  for (let at = start; at + 8 <= payload.length;) {
     const end = at + 8 + intAt(payload, at + 4);
     if (end < at + 8 || end > payload.length) return;
     yield payload.subarray(at, end);

@@ -43,7 +43,7 @@ function adlerOfWords(view: DataView, start: number, end: number, seed: number):
   let a = seed & 0xffff;
   let b = seed >>> 16;
   for (let i = start; i < end; a %= MODULUS, b %= MODULUS) {
-    for (const blockEnd = Math.min(end, i + BLOCK_BYTES); i < blockEnd; ) {
+    for (const blockEnd = Math.min(end, i + BLOCK_BYTES); i < blockEnd;) {
       let even = 0; // bytes 0 and 2 of the words
       let odd = 0; // bytes 1 and 3
       let earlier = 0; // for each word, all bytes of the words before it
@@ -69,7 +69,7 @@ function adlerOfWords(view: DataView, start: number, end: number, seed: number):
 function adlerOfBytes(bytes: Uint8Array, start: number, end: number, seed: number): number {
   let a = seed & 0xffff;
   let b = seed >>> 16;
-  for (let i = start; i < end; ) {
+  for (let i = start; i < end;) {
     const blockEnd = Math.min(end, i + BLOCK_BYTES);
     for (const last = blockEnd - 15; i < last; i += 16) {
       const b0 = bytes[i]!;

@@ -50,8 +50,8 @@ class Pair {
     this.toClient = new Leg(client, faults.toClient);
     // Tests inject a fault to see how their program copes with it, so the session must not escape it by moving.
     client.once("data", removeMoveMarks);
-    client.on("data", (bytes) => this.toServer.take(bytes));
-    server.on("data", (bytes) => this.toClient.take(bytes));
+    client.on("data", (bytes: Buffer) => this.toServer.take(bytes));
+    server.on("data", (bytes: Buffer) => this.toClient.take(bytes));
   }
 
   end(): void {

@@ -27,9 +27,10 @@ const { include, exclude } = filesOf("interop");
 function project(test: TestProjectInlineConfiguration["test"]): TestProjectInlineConfiguration {
   const timeouts = { testTimeout: 240_000, hookTimeout: 240_000 };
   return {
+    extends: false,
     resolve: { alias: PACKAGE_NAMES },
     plugins: NATIVE_SOURCES,
-    test: { root, exclude, ...SHARED_PROCESS, ...timeouts, experimental: MODULE_CACHE, ...test },
+    test: { root, exclude, ...SHARED_PROCESS, ...timeouts, ...MODULE_CACHE, ...test },
   };
 }
 
@@ -47,6 +48,6 @@ export default defineConfig({
     globalSetup: [FRESH_BUILD, DEV_TOOLS, "test/support/servers/class-archives.ts"],
     // Each file runs several servers, so memory sets a limit where cores do not.
     maxWorkers: Math.min(WORKERS, 6),
-    experimental: MODULE_CACHE,
+    ...MODULE_CACHE,
   },
 });

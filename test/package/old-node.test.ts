@@ -15,8 +15,8 @@ beforeAll(async () => {
 });
 afterAll(() => project.remove());
 
-describe.each(["21.7.3", ...inFullTier("18.20.8", "22.2.0")])("on Node.js %s", (version) => {
-  const message = `Menagerie needs Node.js 20.19 or a later 20, or 22.12 or later. This is v${version}.`;
+describe.each(["24.24.1", ...inFullTier("18.20.8", "22.24.0")])("on Node.js %s", (version) => {
+  const message = `Menagerie needs Node.js 26 or later. This is v${version}.`;
   const node = (...args: string[]) =>
     spawnSync(installNode(version), args, { cwd: project.directory, encoding: "utf8" });
   const oneLine = { status: 1, stdout: "", stderr: `${message}\n` };

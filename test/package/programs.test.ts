@@ -58,7 +58,7 @@ describe.each(Object.entries(nodes))("on the %s Node, twice on one server", (_, 
       const root = whose === "today's" ? ROOT : join(project.directory, "released");
       const pages = await manualPrograms(root, "js");
       for (const [name, program] of await manualPrograms(root, "ts")) {
-        const { code } = await transform(program, { loader: "ts", target: "node20.19" });
+        const { code } = await transform(program, { loader: "ts", target: "node26" });
         pages.set(name.replace(/ts$/, "js"), code);
       }
       expect(pages.size).toBeGreaterThan(20);
@@ -91,7 +91,7 @@ describe.each(Object.entries(nodes))("on the %s Node, twice on one server", (_, 
       tsconfigRaw: {},
       format: "esm",
       platform: "node",
-      target: "node20.19",
+      target: "node26",
     });
     const output = await run(node, ["examples.mjs", server.connectString], { cwd: project.directory, node });
     const half = output.slice(0, output.length / 2);

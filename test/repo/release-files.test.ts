@@ -29,10 +29,10 @@ it("every package file and image tag in the manual and the deployment files has 
   expect(mentions.filter(({ named }) => named !== version)).toEqual([]);
 });
 
-it("the engines field, the CI matrix and the image agree with the tested versions of Node.js", () => {
+it("the engines field, the workflow and the image agree with the tested versions of Node.js", () => {
   const majors = NODE_VERSIONS.map((tested) => tested.split(".")[0]);
-  expect(engines.node).toBe(`^${NODE_VERSIONS[0]!.replace(/\.0$/, "")} || >=${majors[1]}.12`);
-  expect(/^ +node: \[(.*)\]$/m.exec(read(".github/workflows/ci.yml"))?.[1]?.split(", ")).toEqual(majors);
+  expect(engines.node).toBe(`>=${NODE_VERSIONS[0]!.replace(/(\.0)+$/, "")}`);
+  expect(/^ +image: node:(\d+)/m.exec(read(".github/workflows/ci.yml"))?.[1]).toBe(majors.at(-1));
   // The tests of the image and the chart substitute this version for the base image, and I/O threads need it.
   expect(/^FROM node:(\d+)/m.exec(read("deploy/Dockerfile"))?.[1]).toBe(majors.at(-1));
 });

@@ -66,7 +66,7 @@ test("without Node", () => {
     '@set "NODE=no-such-node"\r\n@call "%~dp0zkServer.cmd" version\r\n',
   );
   expect(checkout.run("node-missing.cmd", [])).toEqual({
-    text: "Error: node could not be found in PATH. Node.js 20.19 or newer is needed. \n",
+    text: "Error: node could not be found in PATH. Node.js 26 or newer is needed. \n",
     exitCode: 1,
   });
 });

@@ -8,14 +8,7 @@ const TOLERATED_LOAD_WRITES = 30;
 
 /** A result in which Menagerie can be worse. "time" is the longest outage, or a time that the drill measures itself. */
 export type Shortfall =
-  | "unserved"
-  | "destroyed"
-  | "sessions"
-  | "time"
-  | "intervention"
-  | "figure"
-  | "expectation"
-  | "error";
+  "unserved" | "destroyed" | "sessions" | "time" | "intervention" | "figure" | "expectation" | "error";
 
 export interface DrillFinding {
   readonly shortfall: Shortfall;

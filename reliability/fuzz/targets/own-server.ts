@@ -42,7 +42,10 @@ function exchange(port: number, bytes: Buffer, isDone?: (answer: Buffer) => bool
     let answer = Buffer.alloc(0);
     const socket = dial(port, "127.0.0.1").on("close", () => resolve());
     socket.on("error", (error: NodeJS.ErrnoException) => error.code === "ECONNREFUSED" && reject(error));
-    socket.on("data", (chunk) => isDone?.((answer = Buffer.concat([answer, chunk]))) && socket.destroy());
+    socket.on(
+      "data",
+      (chunk: Buffer) => isDone?.((answer = Buffer.concat([answer, chunk]))) && socket.destroy(),
+    );
     socket.write(bytes);
     if (isDone === undefined) socket.end();
   });

@@ -167,7 +167,7 @@ class ByteQueue {
 
   take(bytesMax: number): Uint8Array {
     const parts: Uint8Array[] = [];
-    for (let left = Math.min(bytesMax, this.length); left > 0; ) {
+    for (let left = Math.min(bytesMax, this.length); left > 0;) {
       const first = this.#chunks.shift()!;
       if (first.length > left) this.#chunks.unshift(first.subarray(left));
       const part = first.subarray(0, left);

@@ -76,7 +76,7 @@ export class ChangeWatch {
 
   async endOfBurst(signal: AbortSignal): Promise<void> {
     const endMs = performance.now() + BURST_MS.max;
-    for (let seen = -1; seen !== this.#events && performance.now() < endMs; ) {
+    for (let seen = -1; seen !== this.#events && performance.now() < endMs;) {
       seen = this.#events;
       await sleep(BURST_MS.quiet, signal);
     }

@@ -81,7 +81,7 @@ async function quotasAbove(
     return found;
   };
   const quotas = new Map<string, Quota>();
-  for (let level = ["/"]; level.length > 0; ) {
+  for (let level = ["/"]; level.length > 0;) {
     const candidates = level.flatMap((path) => [...(children.get(path) ?? [])]);
     const found = await inspect(candidates);
     level = candidates.filter((_, index) => found[index] !== "missing");

@@ -42,7 +42,7 @@ export async function tryWrites(
     created.set(write.path, { write, parent, top: parent?.top ?? write, depth: (parent?.depth ?? 0) + 1 });
   }
   let countMax = NEW_WRITES_MAX;
-  for (let at = await countAccepted(target, writes, created, signal); at < writes.length; ) {
+  for (let at = await countAccepted(target, writes, created, signal); at < writes.length;) {
     signal.throwIfAborted();
     const { batch, count } = nextBatch(writes.slice(at, at + countMax), created);
     try {
@@ -94,7 +94,7 @@ async function countAccepted(
 }
 
 function* trialsOf(writes: readonly ImportWrite[], created: ReadonlyMap<string, Created>): Iterable<Trial> {
-  for (let at = 0; at < writes.length; ) {
+  for (let at = 0; at < writes.length;) {
     const trial = nextBatch(writes.slice(at, at + NEW_WRITES_MAX), created);
     yield trial;
     at += trial.count;

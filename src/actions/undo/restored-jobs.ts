@@ -25,7 +25,7 @@ export async function markRestoredJobs(
       if (trailingSequence(path) === undefined || !mayHaveReturned(path)) continue;
       byDelete.set(`${zxid} ${path}`, deletion);
       firstZxid = Math.min(firstZxid, zxid);
-      for (top ??= path; !isWithin(path, top); ) top = parentOf(top)!;
+      for (top ??= path; !isWithin(path, top);) top = parentOf(top)!;
     }
   if (top === undefined) return;
   /** The last deletion of each job, by its path and data. */

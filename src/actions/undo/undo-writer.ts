@@ -166,7 +166,7 @@ export class UndoWriter {
 
   /** Sends a batch, without the markers that the server rejects. Resolves with what was written. */
   async #multi(batch: readonly Write[], guarded: readonly ReadStat[]): Promise<readonly Write[]> {
-    for (let writes = batch; writes.length > 0; ) {
+    for (let writes = batch; writes.length > 0;) {
       try {
         await guardedMulti(
           this.#client,

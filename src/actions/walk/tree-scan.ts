@@ -89,7 +89,7 @@ export class TreeScan {
   async *#scannedPages(parent: string): AsyncIterable<ScanStep> {
     const read = (from: ScanPosition) =>
       this.#client[SCAN_CHILDREN]({ path: parent, top: this.#top, from }, { signal: this.#options.signal });
-    for (let page = await read([0, 0]); page !== undefined; ) {
+    for (let page = await read([0, 0]); page !== undefined;) {
       yield { parent, page, isLast: page.next === undefined };
       page = await read(page.next!);
       if (page === undefined)

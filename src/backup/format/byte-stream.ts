@@ -31,7 +31,7 @@ export class ByteStream {
 
   async #fill(length: number): Promise<void> {
     const gathered: Uint8Array[] = [this.#rest];
-    for (let count = this.#rest.length; count < length; ) {
+    for (let count = this.#rest.length; count < length;) {
       const next = await this.#chunks.next();
       if (next.done) break;
       gathered.push(next.value);

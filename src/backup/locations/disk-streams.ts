@@ -14,7 +14,7 @@ const SYNC_BYTES = 16 * 1024 * 1024;
 /** Yields the bytes from `start` up to `end`, or up to the end of the file if that comes first. */
 export async function* readRange(reader: DiskReader, start: number, end: number): Chunks {
   const last = Math.min(end, reader.size);
-  for (let position = start; position < last; ) {
+  for (let position = start; position < last;) {
     const chunk = new Uint8Array(Math.min(READ_BYTES, last - position));
     const count = await reader.read(chunk, position);
     if (count === 0) return;

@@ -27,7 +27,7 @@ export interface Download {
 export async function* download({ where, get, signal }: Download, bytesMax = Infinity): Chunks {
   let first: Extent | undefined;
   let position = 0;
-  for (let stalledAttempts = 0; ; ) {
+  for (let stalledAttempts = 0; ;) {
     const range = `bytes=${position}-${bytesMax === Infinity ? "" : bytesMax - 1}`;
     const response = await get({
       ...(range !== "bytes=0-" && { Range: range }),

@@ -69,7 +69,7 @@ export function decodeVerbatim(path: string, data: Uint8Array | null): unknown {
 
 /** Like `JSON.stringify`, but rejects what that would silently write as null or `{}`, or would leave out. */
 export function encodeJson(value: unknown, method: string, { writesBigints = false } = {}): string {
-  // `JSON.rawJSON` needs Node.js 21, so verbatim parts pass through as marked strings.
+  // `JSON.rawJSON` takes no object or array, so verbatim parts pass through as marked strings.
   const verbatim: string[] = [];
   let mark: string | undefined;
   function replacer(this: Readonly<Record<string, unknown>>, key: string, form: unknown): unknown {

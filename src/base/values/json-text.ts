@@ -51,15 +51,12 @@ export function parseNumbers(
   isSpecial: (number: string) => boolean,
   convert: (number: string) => unknown,
 ): unknown {
-  // A reviver gets the text of a number only from Node.js 21 on, so such numbers pass through the parser as strings.
-  let mark: string | undefined;
-  const marked = json.replace(STRING_OR_NUMBER, (token) =>
-    token[0] === '"' || !isSpecial(token) ? token : `"${(mark ??= crypto.randomUUID())}${token}"`,
-  );
-  if (mark === undefined) return JSON.parse(json);
-  return JSON.parse(marked, (_, value) =>
-    typeof value === "string" && value.startsWith(mark!) ? convert(value.slice(mark!.length)) : value,
-  );
+  // A reviver makes the parser several times slower.
+  if (!json.matchAll(STRING_OR_NUMBER).some(([token]) => token[0] !== '"' && isSpecial(token)))
+    return JSON.parse(json);
+  const revive = (_: string, value: unknown, context?: { source?: string }): unknown =>
+    typeof value === "number" && isSpecial(context!.source!) ? convert(context!.source!) : value;
+  return JSON.parse(json, revive);
 }
 
 /** Parses JSON that is written back. A number that would change its spelling or value becomes a {@link JsonText}. */

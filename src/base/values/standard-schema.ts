@@ -14,8 +14,7 @@ export interface StandardSchema<Output = unknown> {
 
 /** What a {@link StandardSchema} returns: the validated value, or the reasons why there is none. */
 export type SchemaResult<Output> =
-  | { readonly value: Output; readonly issues?: undefined }
-  | { readonly issues: readonly SchemaIssue[] };
+  { readonly value: Output; readonly issues?: undefined } | { readonly issues: readonly SchemaIssue[] };
 
 /** One reason why a {@link StandardSchema} rejected a value. */
 export interface SchemaIssue {

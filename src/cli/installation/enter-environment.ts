@@ -51,9 +51,7 @@ export function serveIn(
 async function relaunch(): Promise<number> {
   const args = [...process.execArgv, ...process.argv.slice(1)];
   const isWindows = process.platform === "win32";
-  // From version 22.15, Node.js can replace the process.
-  const { execve } = process as { execve?: (file: string, args: string[], env: NodeJS.ProcessEnv) => never };
-  if (!isWindows) execve?.(process.execPath, [process.execPath, ...args], { ...process.env });
+  if (!isWindows) process.execve?.(process.execPath, [process.execPath, ...args], { ...process.env });
   const { spawn } = await import("node:child_process");
   const env = { ...process.env, [PARENT_VARIABLE]: String(process.pid), [RELAUNCHED_VARIABLE]: "true" };
   const server = spawn(process.execPath, args, { stdio: "inherit", env });

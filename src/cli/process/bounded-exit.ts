@@ -46,7 +46,7 @@ function abandonPoolAtExit(): void {
   });
 }
 
-/** Node.js has this call from version 22.15. It aborts the process if the program is missing. */
+/** This call aborts the process if the program is missing. */
 function findExecve(): Execve | undefined {
   const { execve, platform } = process as { execve?: Execve; platform: string };
   return platform !== "win32" && existsSync(SHELL) ? execve : undefined;

@@ -80,7 +80,7 @@ async function pageByAge(
 ): Promise<WirePage | typeof NOT_OFFERED> {
   const serverPath = withChroot(client.chroot, path);
   let children: string[] = [];
-  for (let maxReturned = pageSize, minCzxid = fromCzxid, czxidOffset = 0; ; ) {
+  for (let maxReturned = pageSize, minCzxid = fromCzxid, czxidOffset = 0; ;) {
     const extra = { path: serverPath, maxReturned, minCzxid, czxidOffset, watch: false };
     const page = await offer.submit<WirePage>(
       new Call(OpCode.getChildrenPaginated, serverPath, { extra }),

@@ -87,7 +87,7 @@ async function hasOnlyLeaves(
   options: CallOptions,
 ): Promise<boolean> {
   let znodes = 0;
-  for (let from: ScanPosition = [0, 0]; znodes <= children; ) {
+  for (let from: ScanPosition = [0, 0]; znodes <= children;) {
     const page = await scanChildren(context, { path, top: 1, from }, options);
     if (page === undefined || page.denied.count > 0 || page.entries.some((entry) => entry.children > 0))
       return false;

@@ -16,7 +16,7 @@ export interface AncestorAcl {
 export function ancestorAclsOf(tree: DataTree, path: string): AncestorAcl[] {
   const found: AncestorAcl[] = [];
   let node = path === "/" ? NO_NODE : tree.lookup("/");
-  for (let end = 0; node !== NO_NODE; ) {
+  for (let end = 0; node !== NO_NODE;) {
     const acl = tree.acl(node);
     if (!acl.some(letsAllRead)) found.push({ pathLength: Math.max(1, end), acl });
     const start = end + 1;

@@ -76,7 +76,7 @@ export class JournalIndex {
       if (through <= this.#through) continue;
       const bytes = writer.bytes();
       const reader = new JuteReader(bytes, bytes.length);
-      for (let at = 0; at < bytes.length; ) {
+      for (let at = 0; at < bytes.length;) {
         reader.position = at;
         at += reader.readInt();
         const previous = reader.readZxid();

@@ -212,7 +212,7 @@ export class Replay {
     // The previous server would not have sent it either.
     if (!this.#request.policy.allows(acl)) return;
     this.#checkRead(path, acl, zxid);
-    for (let at = path; top !== undefined && at !== top; ) {
+    for (let at = path; top !== undefined && at !== top;) {
       at = parentOf(at) ?? ROOT_PATH;
       this.#checkRead(at, this.#index.aclAt(at, zxid), zxid);
     }

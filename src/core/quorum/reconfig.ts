@@ -26,8 +26,7 @@ export interface ReconfigRules extends MembershipRules {
 }
 
 export type ReconfigDecision =
-  | { readonly proposed: Members }
-  | { readonly error: ErrorCode; readonly reason: string };
+  { readonly proposed: Members } | { readonly error: ErrorCode; readonly reason: string };
 
 /**
  * Validates a reconfig request on the leader, in Apache's order of checks. The caller has checked that reconfig is

@@ -33,7 +33,7 @@ export class PrincipalRules {
   /** @throws Error that quotes the invalid rule */
   constructor(text: string) {
     const rules: Rule[] = [];
-    for (let rest = text.trim(); rest !== ""; ) {
+    for (let rest = text.trim(); rest !== "";) {
       const found = RULE.exec(rest);
       if (found === null) throw new Error(`Invalid rule: ${rest}`);
       rules.push(toRule(found));

@@ -8,21 +8,12 @@
 /** A structure that is smaller than this uses ordinary blocks. */
 export const RETURNABLE_FROM_BYTES: number = 4 * 1024 * 1024;
 
-/** The part of ES2024 that Node.js 20 has. */
-interface ResizableBuffer extends ArrayBuffer {
-  resize(bytes: number): void;
-}
-const Resizable = ArrayBuffer as unknown as new (
-  bytes: number,
-  options: { maxByteLength: number },
-) => ResizableBuffer;
-
 /** Views of the block must be given a length, because those that track the buffer's length are slow. */
 export function allocateBlock(bytes: number): ArrayBuffer {
-  return new Resizable(bytes, { maxByteLength: bytes });
+  return new ArrayBuffer(bytes, { maxByteLength: bytes });
 }
 
 /** Gives up a block. No view of it may be used afterwards. */
 export function releaseBlock(block: ArrayBufferLike): void {
-  (block as ResizableBuffer).resize(0);
+  (block as ArrayBuffer).resize(0);
 }

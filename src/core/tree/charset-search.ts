@@ -52,7 +52,7 @@ export class CharsetSearch {
     const system = store.lookup(ZOOKEEPER_PATH);
     const ancestors = [{ row: store.root, prefix: NO_PREFIX, suffixBytes: 0 }];
     let end = 0;
-    for (let row = store.root; row !== NO_NODE; ) {
+    for (let row = store.root; row !== NO_NODE;) {
       while (ancestors.length > 1 && ancestors.at(-1)!.row !== store.parent(row)) ancestors.pop();
       const parent = ancestors.at(-1)!;
       const prefixBytes = this.#prefixBytes(row);

@@ -169,7 +169,7 @@ function* mergeSort(children: SortedChildren): Sort {
   let to = newIndex(count);
   let moved = 0;
   for (let width = 1; width < count; width *= 2, [from, to] = [to, from]) {
-    for (let at = 0; at < count; ) {
+    for (let at = 0; at < count;) {
       const middle = Math.min(at + width, count);
       const end = Math.min(middle + width, count);
       for (let left = at, right = middle; at < end; at++) {
@@ -192,7 +192,7 @@ function isLandmark(row: NodeRef): boolean {
 /** The first index whose key is at least `min`, or `length`. All smaller keys must come before it. */
 function firstAtLeast(length: number, keyAt: (index: number) => number, min: number): number {
   let low = 0;
-  for (let high = length; low < high; ) {
+  for (let high = length; low < high;) {
     const middle = (low + high) >>> 1;
     if (keyAt(middle) < min) low = middle + 1;
     else high = middle;

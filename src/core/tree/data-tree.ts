@@ -165,7 +165,7 @@ export class DataTree extends ZnodeReader {
   /** The session's ephemerals other than `skipped`, as runs of consecutive ones that have the same parent. */
   *ephemeralRunsOf(session: SessionId, skipped: ReadonlySet<NodeRef>): Iterable<SiblingRun> {
     const rows = [...this.#owners.ephemeralsOf(session)];
-    for (let at = 0; at < rows.length; ) {
+    for (let at = 0; at < rows.length;) {
       const run = this.store.rows.siblingRun(rows, at, skipped);
       if (run.count > 0) yield run;
       at += Math.max(1, run.count);

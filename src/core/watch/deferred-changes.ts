@@ -77,7 +77,7 @@ export class DeferredChanges {
   }
 
   #work(budget: number): void {
-    for (let left = budget; left > 0 && this.isPending; ) {
+    for (let left = budget; left > 0 && this.isPending;) {
       this.#watchers ??= this.#watchersOf(this.#pending[0]!);
       const next = this.#watchers.next();
       if (next.done) this.#completeOldest();

@@ -71,7 +71,7 @@ export class LogIndex {
     if (log === undefined) return [];
     const found: Segment[] = [];
     try {
-      for (let start = from; found.at(-1)?.isFollowed !== false; ) {
+      for (let start = from; found.at(-1)?.isFollowed !== false;) {
         if (pace && isNewest && isBlank(await readAt(log, start + SEGMENT_BYTES + SLICE_BYTES, SLICE_BYTES)))
           break;
         const segment = await this.#segmentAt(log, logName, start, pace);
@@ -150,7 +150,7 @@ export class LogIndex {
     const log = await this.#open(segment.logName);
     try {
       for (const [start, end] of rangesOf(segment, blocks)) {
-        for (let at = start; at < end; ) {
+        for (let at = start; at < end;) {
           const records = await readRecords(log, at, Math.min(end, at + SLICE_BYTES));
           const last = records.at(-1);
           if (last === undefined || last.zxid > segment.last) throw damaged(segment.logName, at);

@@ -41,7 +41,7 @@ export async function readChunk(reader: DiskReader, start: number, end: number):
 /** The verified records at the beginning of a chunk that was read at offset `start`. The last may lack its end byte. */
 export function parseRecords(chunk: Buffer, start: number, end: number): LogRecord[] {
   const records: LogRecord[] = [];
-  for (let at = 0; start + at < end; ) {
+  for (let at = 0; start + at < end;) {
     const bytes = verifiedPayloadAt(chunk, at);
     const zxid = bytes && payloadZxid(bytes);
     if (bytes === undefined || zxid === undefined) break;

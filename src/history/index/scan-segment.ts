@@ -24,7 +24,7 @@ export async function scanSegment(
   onRead?: (bytes: number) => void,
 ): Promise<Buffer | undefined> {
   const scan = new SegmentScan(start);
-  for (let isOpen = true; isOpen && scan.end - start < SEGMENT_BYTES; ) {
+  for (let isOpen = true; isOpen && scan.end - start < SEGMENT_BYTES;) {
     const from = scan.end;
     const to = scan.end + SLICE_BYTES;
     const chunk = await readChunk(log, from, to);

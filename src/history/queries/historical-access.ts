@@ -50,7 +50,7 @@ export class HistoricalAccess {
     if (viewer === undefined) return true;
     for (const { pathLength, acl } of [...ancestorAcls, ...viewer.presentAncestorAcls(path)])
       if (pathLength >= top.length && !viewer.allows(acl)) return false;
-    for (let at = path; at !== top; ) {
+    for (let at = path; at !== top;) {
       at = parentOf(at)!;
       if (!viewer.rulesAllow(at) || viewer.lockedAt(at, this.#later) >= zxid) return false;
     }

@@ -72,7 +72,7 @@ export async function startOfNewest(
   let total = 0;
   const isComplete = await visitTxns(context, from, to, (zxid, paths) => {
     txns.push({ zxid, changes: paths.length });
-    for (total += paths.length; total - txns.peek()!.changes > count; ) total -= txns.shift()!.changes;
+    for (total += paths.length; total - txns.peek()!.changes > count;) total -= txns.shift()!.changes;
     return true;
   });
   if (!isComplete) return undefined;

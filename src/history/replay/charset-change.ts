@@ -51,7 +51,7 @@ async function nonAsciiDigests({ files, index }: Archive, zxid: Zxid): Promise<b
 async function findAsciiAncestors(archive: Archive, zxid: Zxid): Promise<Set<string>> {
   const ancestors = new Set<string>();
   const keeps = (path: string): boolean => {
-    for (let end = path.search(/[^\0-\x7f]/); end > 0; ) {
+    for (let end = path.search(/[^\0-\x7f]/); end > 0;) {
       end = path.lastIndexOf("/", end - 1);
       const ancestor = path.slice(0, end) || "/";
       if (ancestors.has(ancestor)) break;

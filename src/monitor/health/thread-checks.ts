@@ -26,7 +26,7 @@ export const IO_THREADS_CHECK: Check<{ readonly numbers: Numbers }> = {
   level: "warning",
   when: "A thread that serves TLS clients is 85 % busy, or connections have waited over 2 s, while a processor is idle.",
   meaning: "Handshakes and encryption limit the server, although its machine could do more.",
-  fix: "If most clients use TLS, set ioThreads to a number and restart the server. Threads need a recent Node.js 24 or 26.",
+  fix: "If most clients use TLS, set ioThreads to a number and restart the server. Threads need a recent Node.js 26.",
   alerts: [
     {
       name: "ThreadSaturated",

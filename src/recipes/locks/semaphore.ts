@@ -108,7 +108,7 @@ export class Semaphore {
   }
 
   async #tryAcquire(deadline: Deadline): Promise<Hold | undefined> {
-    for (let isFull = false; !isFull; ) {
+    for (let isFull = false; !isFull;) {
       try {
         await this.#check(deadline);
         const guard = await this.#guard.tryAcquire(deadline.options);

@@ -292,7 +292,7 @@ export class JobStore {
 
   async lastRun(deadline: Deadline): Promise<JobRun | undefined> {
     // A run that ends between the two reads has no lock either, so only an unchanged record shows a loss.
-    for (let withoutLock: Stat | undefined; ; ) {
+    for (let withoutLock: Stat | undefined; ;) {
       const stored = await this.#readRecord(deadline);
       const run = stored?.record.run;
       if (stored === undefined || run?.outcome !== "running") return run;

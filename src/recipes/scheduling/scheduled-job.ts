@@ -56,8 +56,7 @@ export interface ScheduledJobOptions extends OptionsOf<typeof SCHEDULED_JOB> {}
 
 /** The result of {@link ScheduledJob.run}: the work's value, or why this machine did not run it. */
 export type RunResult<T> =
-  | { readonly hasRun: true; readonly value: T }
-  | { readonly hasRun: false; readonly reason: SkipReason };
+  { readonly hasRun: true; readonly value: T } | { readonly hasRun: false; readonly reason: SkipReason };
 
 /** A run whose due time this machine has claimed. */
 export interface StartedRun {

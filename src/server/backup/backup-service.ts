@@ -206,7 +206,7 @@ function disabled(command: Command): BackupError {
 async function* readFile(disk: Disk, path: string): AsyncIterable<Uint8Array> {
   const reader = await disk.openRead(path);
   try {
-    for (let position = 0; position < reader.size; ) {
+    for (let position = 0; position < reader.size;) {
       const chunk = new Uint8Array(READ_BYTES);
       const count = await reader.read(chunk, position);
       if (count === 0) throw new Error(`${path} ends after ${position} of ${reader.size} bytes`);

@@ -3,7 +3,7 @@ import { resourceLimits } from "node:worker_threads";
 import { nodeFlags } from "../../config/node-flags.ts";
 
 const MIB = 1024 * 1024;
-/** The largest young generation that V8 chooses by itself, in Node.js 24. */
+/** The largest young generation that V8 chooses by itself. */
 const YOUNG_BYTES_MAX = 192 * MIB;
 
 /** The limit of V8's old generation in this thread. V8 ends the process when long-lived objects exceed it. */

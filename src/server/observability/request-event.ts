@@ -1,14 +1,6 @@
 /** The stages of a request that a server reports. docs/reference/logs-and-traces.md says which server reports which. */
 export type RequestStage =
-  | "receive"
-  | "forward"
-  | "order"
-  | "propose"
-  | "disk"
-  | "acknowledge"
-  | "commit"
-  | "apply"
-  | "reply";
+  "receive" | "forward" | "order" | "propose" | "disk" | "acknowledge" | "commit" | "apply" | "reply";
 
 /** The message on the diagnostics channel `menagerie:server:request`. It never contains paths, data or credentials. */
 export interface RequestEvent {

@@ -33,7 +33,7 @@ export async function checksumOfRange(
 ): Promise<number> {
   const piece = Buffer.allocUnsafe(Math.max(0, Math.min(CHUNK_BYTES, end - start)));
   let checksum = seed;
-  for (let at = start; at < end; ) {
+  for (let at = start; at < end;) {
     const count = await reader.read(piece.subarray(0, end - at), at);
     if (count === 0) break;
     checksum = update(piece.subarray(0, count), checksum);
@@ -51,7 +51,7 @@ export async function* fileChunks(
   const reader = await disk.openRead(path);
   try {
     const buffer = Buffer.allocUnsafe(Math.min(CHUNK_BYTES, reader.size));
-    for (let position = from; position < reader.size; ) {
+    for (let position = from; position < reader.size;) {
       const count = await reader.read(buffer, position);
       if (count === 0) return;
       yield { bytes: buffer.subarray(0, count), position };

@@ -191,7 +191,7 @@ function isLengthSplit(offset: number): boolean {
 function isTornInside({ bytes, offset, isCutShort }: Tail, recordBytes: number): boolean {
   // The tail must fit in one write. Only a single oversized record, written alone, can exceed TORN_BYTES_MAX.
   if (isCutShort || bytes.length > Math.max(TORN_BYTES_MAX, recordBytes)) return false;
-  for (let at = 0; at < Math.min(recordBytes, bytes.length); ) {
+  for (let at = 0; at < Math.min(recordBytes, bytes.length);) {
     if (bytes[at] !== 0) {
       at++;
       continue;
@@ -230,7 +230,7 @@ export function isLostWrite(recordStart: number, from: number, to: number): bool
 /** Counts the intact records anywhere after the bad one. */
 export function countRecords(bytes: Buffer): number {
   let count = 0;
-  for (let at = 1; at + RECORD_FRAME_BYTES + PAYLOAD_BYTES_MIN <= bytes.length; ) {
+  for (let at = 1; at + RECORD_FRAME_BYTES + PAYLOAD_BYTES_MIN <= bytes.length;) {
     const length = lengthAt(bytes, at);
     const isIntact = intactPayloadAt(bytes, at, length) !== undefined;
     if (isIntact) count++;

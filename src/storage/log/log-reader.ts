@@ -27,7 +27,7 @@ async function* scanChunks(
   let scanner: LogScanner | undefined;
   for await (const chunk of readAhead(disk, path)) {
     scanner ??= new LogScanner({ recordBytesMax, bufferBytes: Math.max(chunk.length, BUFFER_BYTES_MIN) });
-    for (let at = 0; at < chunk.length; ) {
+    for (let at = 0; at < chunk.length;) {
       signal?.throwIfAborted();
       const count = chunk.copy(scanner.space(), 0, at);
       at += count;

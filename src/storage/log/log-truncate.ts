@@ -118,7 +118,7 @@ export async function truncateLog(options: TruncateOptions): Promise<void> {
       await disk.remove(pathIn(logDir, name)).catch(unlessMissing);
       await disk.syncDirectory(logDir);
     }
-    for (let rest = marked?.rest; rest !== undefined; ) {
+    for (let rest = marked?.rest; rest !== undefined;) {
       await clearLogTail(disk, logDir, {
         ...plan,
         empty: [],

@@ -22,7 +22,7 @@ export function framedRecordAt(bytes: Buffer, at: number): FramedRecord | undefi
 /** Returns the intact records with which `bytes` start. */
 export function framedRecordsIn(bytes: Buffer): FramedRecord[] {
   const records: FramedRecord[] = [];
-  for (let at = 0, record = framedRecordAt(bytes, 0); record !== undefined; ) {
+  for (let at = 0, record = framedRecordAt(bytes, 0); record !== undefined;) {
     records.push(record);
     at += record.frame.length;
     record = framedRecordAt(bytes, at);

@@ -24,7 +24,7 @@ export async function findExtent(files: DataFiles, acceptedEpoch: number): Promi
     if (end.kind !== "clean" && end.kind !== "unterminated" && !isTornEnd) {
       isExact = false;
       const { remains, usedBytes } = await readRemains(disk, path, end.offset);
-      for (let at = 0; at < Math.min(usedBytes, remains.length); ) {
+      for (let at = 0; at < Math.min(usedBytes, remains.length);) {
         const record = framedRecordAt(remains, at);
         at += record?.frame.length ?? 1;
         if (record !== undefined && epochOf(record.zxid) <= acceptedEpoch && record.zxid > (last ?? 0))

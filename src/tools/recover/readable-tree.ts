@@ -43,7 +43,7 @@ export async function readTree(
     recovered: recovered?.origin === "disk" ? recovered : undefined,
     damage: [...damage, ...(recovered === undefined ? [] : toleratedDamage(recovered))],
   });
-  for (let files = all; ; ) {
+  for (let files = all; ;) {
     const outcome = await attempt(files);
     if (!(outcome instanceof StartRejectedError)) return found(outcome);
     damage.add(outcome.finding);

@@ -165,7 +165,7 @@ export class ConnectionAdmission {
   }
 
   #start(nowMs: number): void {
-    for (let load = 0; load < 1 && this.#queue.size > 0; ) {
+    for (let load = 0; load < 1 && this.#queue.size > 0;) {
       const arrival = this.#queue.take(nowMs)!;
       const { handshake } = arrival;
       load += 1 / STARTS_PER_TURN[handshake.kind];

@@ -1,3 +1,4 @@
+import type { EventEmitter } from "node:events";
 import { createServer, type Socket } from "node:net";
 import { OUTPUT_BYTES_MAX } from "../../protocol/flow-control.ts";
 import { ConnectionAdmission } from "../admission/connection-admission.ts";
@@ -139,7 +140,7 @@ function accept(
   const rejection = counts.admit(peerAddress);
   if (rejection !== undefined) {
     options.log.warn({ peer: peerAddress }, `refused a connection: ${rejection}`);
-    socket.on("error", () => {});
+    (socket as EventEmitter).on("error", () => {});
     socket.resetAndDestroy();
     options.rejected();
     return;

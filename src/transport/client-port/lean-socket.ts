@@ -154,7 +154,11 @@ export class LeanSocket extends EventEmitter implements ClientSocket {
 
   #openStream(): Socket {
     const handle = this.#handle;
-    const stream = new Socket({ handle, readable: false, allowHalfOpen: true } as SocketConstructorOpts);
+    const stream = new Socket({
+      handle,
+      readable: false,
+      allowHalfOpen: true,
+    } as unknown as SocketConstructorOpts);
     // The stream has put its own reader in the place of ours.
     handle.onread = () => this.#read();
     sliceLargeWrites(stream);

@@ -72,7 +72,7 @@ export function keyOf(bytes: Uint8Array): string {
 /** The offsets of the body of the frame that takes more than half of `frames`. They are equal if there is none. */
 export function mainBodyOf(frames: Uint8Array): readonly [start: number, end: number] {
   const view = new DataView(frames.buffer, frames.byteOffset, frames.length);
-  for (let at = 0; at + HEAD_BYTES < frames.length / 2; ) {
+  for (let at = 0; at + HEAD_BYTES < frames.length / 2;) {
     const end = at + LENGTH_BYTES + view.getUint32(at);
     if (end - at > frames.length / 2 && end <= frames.length) return [at + HEAD_BYTES, end];
     at = end;

@@ -20,7 +20,7 @@ export function sendFourLetterWord(
     const socket = connect({ host, port });
     socket.setTimeout(timeoutMs, () => socket.destroy(timeoutError({ host, port }, timeoutMs)));
     socket.once("connect", () => socket.end(word));
-    socket.on("data", (piece) => pieces.push(piece));
+    socket.on("data", (piece: Buffer) => pieces.push(piece));
     socket.once("error", reject);
     socket.once("close", () => resolve(Buffer.concat(pieces).toString("utf8")));
   });

@@ -75,7 +75,7 @@ export class IoThread {
       if (message === "loaded") this.#loads.shift()!.resolve();
       else readBatch(message, this.#handle);
     });
-    worker.on("error", (error) => void (problem = error));
+    worker.on("error", (error: Error) => void (problem = error));
     worker.on("exit", (code) => {
       RUNNING_THREADS.delete(worker);
       STALLED_THREADS.delete(worker);

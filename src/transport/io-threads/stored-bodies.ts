@@ -116,7 +116,7 @@ export function splitAtLargeFrames(frames: Uint8Array): Uint8Array[] {
   const view = new DataView(frames.buffer, frames.byteOffset, frames.length);
   const parts: Uint8Array[] = [];
   let start = 0;
-  for (let at = 0; at + UNCOUNTED_BYTES_MAX < frames.length; ) {
+  for (let at = 0; at + UNCOUNTED_BYTES_MAX < frames.length;) {
     const end = at + FRAME_HEADER_BYTES + view.getUint32(at);
     if (end - at > UNCOUNTED_BYTES_MAX) {
       parts.push(frames.subarray(start, at), frames.subarray(at, end));
@@ -129,7 +129,7 @@ export function splitAtLargeFrames(frames: Uint8Array): Uint8Array[] {
 
 function bodyRangeOf(frames: Uint8Array): readonly [start: number, end: number] | undefined {
   const view = new DataView(frames.buffer, frames.byteOffset, frames.length);
-  for (let at = 0; at + HEAD_BYTES <= MARGIN_BYTES; ) {
+  for (let at = 0; at + HEAD_BYTES <= MARGIN_BYTES;) {
     const end = at + FRAME_HEADER_BYTES + view.getUint32(at);
     if (end >= frames.length - MARGIN_BYTES) return end <= frames.length ? [at + HEAD_BYTES, end] : undefined;
     at = end;

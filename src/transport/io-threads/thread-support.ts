@@ -11,7 +11,7 @@ export function obstacleToThreads(): string | undefined {
     // A runtime that can transfer sockets objects only that this one is not connected.
     if ((error as NodeJS.ErrnoException).code === "ERR_WORKER_HANDLE_NOT_TRANSFERABLE") return undefined;
   }
-  return `Node.js ${process.versions.node} cannot pass a socket to a thread; use the latest Node.js 24 or 26`;
+  return `Node.js ${process.versions.node} cannot pass a socket to a thread; use the latest Node.js 26`;
 }
 
 /** The build makes a program of `thread-main.ts`. Sources that are compiled file by file keep it in its place. */

@@ -43,7 +43,7 @@ export function parseKeytab(bytes: Buffer): KeytabEntry[] | undefined {
   const entries: KeytabEntry[] = [];
   try {
     if (bytes.readUInt16BE(0) !== VERSION) return undefined;
-    for (let at = 2; at < bytes.length; ) {
+    for (let at = 2; at < bytes.length;) {
       // A negative size marks a deleted entry, and 0 marks the end.
       const size = bytes.readInt32BE(at);
       if (size === 0) break;

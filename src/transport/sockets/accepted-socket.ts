@@ -1,5 +1,5 @@
 import { Buffer } from "node:buffer";
-import { Socket } from "node:net";
+import { Socket, type SocketConstructorOpts } from "node:net";
 import { USES_NODE_INTERNALS } from "../../base/node-internals.ts";
 import type { OnBytes } from "../client-port/client-socket.ts";
 import { CLOSES } from "./close-queue.ts";
@@ -57,7 +57,7 @@ class SharingSocket extends Socket {
       autoDestroy: true,
       decodeStrings: false,
     };
-    super(options);
+    super(options as SocketConstructorOpts);
     this.#fd = (handle as { fd?: number }).fd ?? -1;
   }
 

@@ -68,7 +68,7 @@ async function readTable(path: string, queues: Map<string, KernelQueues>): Promi
   );
   const file = await open(path);
   try {
-    for (let lastRow = ""; ; ) {
+    for (let lastRow = ""; ;) {
       const { bytesRead } = await file.readv(parts);
       if (bytesRead === 0) return;
       // A string of the whole table would outlive the young generation, and cause full collections.

@@ -36,7 +36,7 @@ export function isKeyTooSmall(certificate: X509Certificate): boolean {
   return /key too small/.test(loadError(certificate));
 }
 
-/** Whether a server cannot even load this certificate as its own. Node.js 20 rejects SHA-1 there, later ones do not. */
+/** Whether a server cannot even load this certificate as its own. */
 export function isTooWeakToLoad(certificate: X509Certificate): boolean {
   return /too (weak|small)/.test(loadError(certificate));
 }

@@ -135,7 +135,7 @@ function faultOf(
   return usageCode(path, role) ?? dateCode(certificate, nowMs);
 }
 
-/** By the rules of Node.js 20, which accepts keys of 1024 bits and P-224. An anchor's signature protects nothing. */
+/** By OpenSSL's security level 1, which accepts keys of 1024 bits and P-224. An anchor's signature protects nothing. */
 function isWeak(certificate: X509Certificate, isAnchor: boolean): boolean {
   const isP224 = certificate.publicKey.asymmetricKeyDetails?.namedCurve === "secp224r1";
   if (!isP224 && keyWeakness(certificate)?.isAllowable === false) return true;

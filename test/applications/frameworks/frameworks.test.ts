@@ -15,7 +15,7 @@ import { until } from "../../support/until.ts";
 const PAGE = readDocs("guides/frameworks.md");
 const PACKAGES = [
   ...["@nestjs/common@11", "@nestjs/core@11", "reflect-metadata", "rxjs"],
-  ...["next@16", "react@19", "react-dom@19", "typescript@5", "@types/node@22", "@types/react@19"],
+  ...["next@16", "react@19", "react-dom@19", "typescript@5", "@types/node@26", "@types/react@19"],
   ...["esbuild", "webpack@5", "webpack-cli@6"],
 ];
 const env = { NEXT_TELEMETRY_DISABLED: "1" };

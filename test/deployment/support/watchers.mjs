@@ -20,7 +20,7 @@ async function open() {
   const lengths = [];
   let arrived = () => {};
   const callback = (count) => {
-    for (let at = 0; at < count; ) {
+    for (let at = 0; at < count;) {
       if (frame.head.length < 4) {
         if (frame.head.push(scratch[at++]) === 4) frame.left = Buffer.from(frame.head).readInt32BE();
         continue;

@@ -1,5 +1,5 @@
 // The jobs of the guides, one after another on one ensemble. APPLY_SEEDS=3,4 runs other orders and interruptions.
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { revokedSerialNumbers } from "../../../src/tools/certs/revocation-list.ts";
 import { BACKUPS, Site } from "./site.ts";
@@ -10,7 +10,7 @@ test.each((process.env.APPLY_SEEDS ?? "1,2").split(",").map(Number))(
   "the jobs in the order of seed %i",
   { timeout: 3_600_000 },
   async (seed) => {
-    const numbers = fc.sample(fc.noBias(fc.nat()), { seed, numRuns: 100 });
+    const numbers = await fc.sample(fc.noBias(fc.nat()), { seed, numRuns: 100 });
     const below = (limit: number): number => numbers.pop()! % limit;
     const site = await Site.start("zk1");
     const settings = [ENCRYPTION, "backup.interval=20s"];

@@ -23,7 +23,7 @@ test("kazoo behind the proxy does not notice that its server is killed or stoppe
   const lines = createInterface({ input: kazoo.stdout })[Symbol.asyncIterator]();
   const send = async (command: string): Promise<string> => {
     kazoo.stdin.write(`${command}\n`);
-    return (await lines.next()).value;
+    return (await lines.next()).value!;
   };
   await until("all servers are known to serve", async () => (await proxy.spread()).length === 3, 60_000);
   for (const path of ["/a", "/b", "/c"]) await send(`open ${path} ${proxy.address}`);

@@ -1,4 +1,4 @@
-// Real threads need the Node.js of this suite. CI also repeats the TLS scenarios with them (scripts/test-on-node.mjs).
+// CI also repeats the TLS scenarios with I/O threads (scripts/test-variant.mjs).
 import { execFileSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { subscribe, unsubscribe } from "node:diagnostics_channel";

@@ -227,7 +227,9 @@ it.each([
   { lacking: "the room for a snapshot", bsize: 2, bavail: 250 },
 ])("an alert fires for a disk that lacks $lacking", async ({ bsize, bavail }) => {
   const space = { type: 0xef53, files: 1e6, ffree: 5e5, bfree: 500, bsize, blocks: 1000, bavail: 500 };
-  const statfs = vi.spyOn(promises, "statfs").mockImplementation(async () => ({ ...space }));
+  const statfs = vi
+    .spyOn(promises, "statfs")
+    .mockImplementation(async () => ({ frsize: space.bsize, ...space }));
   onTestFinished(() => statfs.mockRestore());
   const { server } = await startInProcessServer(EXPORTER);
   const { fires, scrapes } = await watchAlerts([server.metricsPort!]);

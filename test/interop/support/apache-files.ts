@@ -38,7 +38,7 @@ export function logNames(dataDir: string): string[] {
 export function recordsOf(dataDir: string, name: string): LoggedRecord[] {
   const bytes = readFileSync(join(dataDir, "version-2", name));
   const records: LoggedRecord[] = [];
-  for (let at = 16; at + 12 <= bytes.length; ) {
+  for (let at = 16; at + 12 <= bytes.length;) {
     const length = bytes.readInt32BE(at + 8);
     if (length <= 0 || at + 13 + length > bytes.length) break;
     const payload = bytes.subarray(at + 12, at + 12 + length);

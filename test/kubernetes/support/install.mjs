@@ -1,7 +1,7 @@
 // Installs what the node needs, and prints the paths as assignments for the shell. Only this step uses the network.
 import { execFileSync } from "node:child_process";
 import { join } from "node:path";
-import { installNode, RECOMMENDED_NODE } from "../../../scripts/install-cached.mjs";
+import { installNode, NODE_VERSIONS } from "../../../scripts/install-cached.mjs";
 import { installPrograms } from "../../interop/peers/debian.mjs";
 import { cached, run } from "../../interop/peers/step.mjs";
 
@@ -44,7 +44,7 @@ const { modules, rclone } = installPeer("s3.mjs");
 const paths = {
   KUBERNETES_BIN: installPeer("kubernetes.mjs", "kubernetes-node"),
   BASE_TAR: join(base, "base.tar"),
-  IMAGE_NODE: installNode(RECOMMENDED_NODE),
+  IMAGE_NODE: installNode(NODE_VERSIONS.at(-1)),
   S3_MODULES: modules,
   RCLONE: rclone,
 };

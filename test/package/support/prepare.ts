@@ -10,13 +10,13 @@ const ROOT = join(import.meta.dirname, "../../..");
 
 /** The tools that users have, in addition to those in this checkout. */
 const TOOLS = {
-  "@arethetypeswrong/cli": "0.18.5",
+  "@arethetypeswrong/cli": "0.18.6",
   // The last version that supports "node10" resolution.
   typescript: "5.9.3",
-  "@types/node": "20.19.43",
+  "@types/node": "26.6.13",
   jest: "30.5.2",
   publint: "0.3.25",
-  webpack: "5.113.0",
+  webpack: "5.114.6",
 };
 
 declare module "vitest" {

@@ -1,7 +1,7 @@
 // Success of an action means that its postcondition holds, and a failure says exactly what was done.
 // ACTION_RUNS and ACTION_SEED select more scenarios, or others.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { IncompleteError } from "../../../src/actions/action-error.ts";
 import { deleteSubtree } from "../../../src/actions/delete.ts";
@@ -312,7 +312,7 @@ test.each(Object.entries(PROPERTIES))(
   "%s holds its postcondition, or reports what is left",
   async (name, check) => {
     if (name === "find --delete") replacePauses();
-    const property = fc.asyncProperty(SCENARIOS, async (scenario) => {
+    const property = fc.property(SCENARIOS, async (scenario) => {
       const run = new ActionRun(scenario, clients, `/home${homes++}`);
       try {
         await run.plant();
@@ -322,13 +322,15 @@ test.each(Object.entries(PROPERTIES))(
       }
     });
     // Random interruptions often come after the last write.
-    const examples = fc.sample(SCENARIOS, { numRuns: 6, seed: SEED }).map((scenario, at): [Scenario] => [
-      {
-        ...scenario,
-        writes: scenario.writes.map((write) => ({ ...write, isSameSession: false })),
-        interruption: { before: at >> 1, kind: at % 2 ? "signal" : "lost reply" },
-      },
-    ]);
+    const examples = (await fc.sample(SCENARIOS, { numRuns: 6, seed: SEED })).map(
+      (scenario, at): [Scenario] => [
+        {
+          ...scenario,
+          writes: scenario.writes.map((write) => ({ ...write, isSameSession: false })),
+          interruption: { before: at >> 1, kind: at % 2 ? "signal" : "lost reply" },
+        },
+      ],
+    );
     // Few random imports exceed their quota.
     const overQuota = { quota: 0, batchSize: 1, variant: false, rule: undefined, interruption: undefined };
     for (const hasChroot of name === "import" ? [false, true] : [])

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, it } from "vitest";
 import { formatAddress, parseConnectString } from "../../../src/client/connect-string.ts";
 import { OpCode } from "../../../src/protocol/opcode.ts";
@@ -11,8 +11,8 @@ const host = fc.oneof(
 );
 
 describe("connect strings", () => {
-  it("survive a round trip through formatting and parsing", () => {
-    fc.assert(
+  it("survive a round trip through formatting and parsing", async () => {
+    await fc.assert(
       fc.property(
         fc.array(fc.record({ host, port: fc.integer({ min: 1, max: 65535 }) }), {
           minLength: 1,
@@ -46,8 +46,8 @@ const garbage = fc.oneof(
 );
 
 describe("the connection machine", () => {
-  it("never throws on any server bytes in chunks of any size, and eventually settles every call", () => {
-    fc.assert(
+  it("never throws on any server bytes in chunks of any size, and eventually settles every call", async () => {
+    await fc.assert(
       fc.property(
         fc.array(garbage, { maxLength: 6 }),
         fc.integer({ min: 1, max: 50 }),

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { decodeText } from "../../../src/base/decode-text.ts";
 import { ConfigError, FileSyntaxError } from "../../../src/config/config-error.ts";
@@ -25,11 +25,11 @@ const utf16 = fc.string({
 });
 const key = utf16.filter((text) => text !== "");
 
-test("escaped text survives a round trip, with any separator, indentation, comment and line ending", () => {
+test("escaped text survives a round trip, with any separator, indentation, comment and line ending", async () => {
   const separator = fc.constantFrom("=", ":", " ", "\t=  ", " : ");
   const lineEnd = fc.constantFrom("\n", "\r", "\r\n", "\n# comment\n", "\r\n   \r\n! comment \\\n");
   const line = fc.tuple(key, utf16, separator, lineEnd, fc.constantFrom("", "  ", "\t\f"));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(line, { maxLength: 8 }), (lines) => {
       const document = lines
         .map(
@@ -43,8 +43,8 @@ test("escaped text survives a round trip, with any separator, indentation, comme
   );
 });
 
-test("arbitrary bytes are either parsed or rejected with a line number", () => {
-  fc.assert(
+test("arbitrary bytes are either parsed or rejected with a line number", async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 300, size: "max" }), (bytes) => {
       try {
         for (const { line } of parseProperties(decodeText(bytes))) expect(line).toBeGreaterThan(0);
@@ -69,8 +69,8 @@ const serverSpec: fc.Arbitrary<ServerSpec> = fc.record({
   secureClient: hostPort,
 });
 
-test("a server line survives formatting and parsing", () => {
-  fc.assert(
+test("a server line survives formatting and parsing", async () => {
+  await fc.assert(
     fc.property(serverSpec, (server) => {
       const sorted = [...server.addresses].sort((a, b) => (a.host < b.host ? -1 : 1));
       const read = parseServerLine(server.id, formatServerLine(server), true);
@@ -79,11 +79,11 @@ test("a server line survives formatting and parsing", () => {
   );
 });
 
-test("arbitrary text is either parsed as a server line or rejected", () => {
+test("arbitrary text is either parsed as a server line or rejected", async () => {
   const text = fc.string({
     unit: fc.constantFrom("a", "1", ":", ";", "|", "[", "]", "-", " ", "observer", "2181"),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(text, (line) => {
       try {
         expect(parseServerLine(1, line, true).addresses.length).toBeGreaterThan(0);
@@ -94,14 +94,14 @@ test("arbitrary text is either parsed as a server line or rejected", () => {
   );
 });
 
-test("any value of any option gives a frozen configuration or a ConfigError", () => {
+test("any value of any option gives a frozen configuration or a ConfigError", async () => {
   const keys = allOptions().map((option) => option.key);
   const value = fc.oneof(
     fc.string(),
     fc.integer().map(String),
     fc.constantFrom("true", "no", "0x10", "-1", ""),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.dictionary(fc.constantFrom(...keys), value, { maxKeys: 6 }), (entries) => {
       try {
         const config = configFromEntries({ dataDir: "/nonexistent", ...entries });

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import type { BulkMultiOp } from "../../../src/protocol/bulk-multi.ts";
 import { MULTI_HEADER_BYTES } from "../../../src/protocol/multi.ts";
@@ -204,8 +204,8 @@ class Attack {
   }
 }
 
-test("arbitrary frames do not affect other sessions", () => {
-  fc.assert(
+test("arbitrary frames do not affect other sessions", async () => {
+  await fc.assert(
     fc.property(fc.array(step, { minLength: 1, maxLength: 60, size: "max" }), (steps) => {
       const attack = new Attack();
       for (let i = 0; i < 3; i++) attack.run({ kind: "open", from: i, connects: true });

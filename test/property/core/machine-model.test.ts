@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { JuteWriter } from "../../../src/protocol/jute-writer.ts";
 import { type MultiOp, readMultiResponse, writeMultiRequest } from "../../../src/protocol/multi.ts";
@@ -407,8 +407,8 @@ function multiOpOf(write: ModelWrite): MultiOp {
   }
 }
 
-test("pipelined operations of several sessions are equivalent to sequential writes", () => {
-  fc.assert(
+test("pipelined operations of several sessions are equivalent to sequential writes", async () => {
+  await fc.assert(
     fc.property(fc.array(command, { minLength: 1, maxLength: 60, size: "max" }), (commands) => {
       const comparison = new Comparison();
       for (const each of commands) comparison.run(each);

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { FrameLengthError, FrameReader } from "../../../src/protocol/frame.ts";
 import { decodeConnectRequest, decodeConnectResponse } from "../../../src/protocol/handshake.ts";
@@ -102,8 +102,8 @@ describe("records", () => {
 
   it.each(RECORDS.map((codec) => [codec.name, codec] as const))(
     "%s handles arbitrary bytes",
-    (_name, codec) => {
-      fc.assert(
+    async (_name, codec) => {
+      await fc.assert(
         fc.property(anyBytes, (bytes) => {
           const value = attempt(() => codec.decode(bytes));
           if (value === undefined) return;
@@ -117,8 +117,8 @@ describe("records", () => {
 });
 
 describe("primitives", () => {
-  it("64-bit values survive a round trip exactly", () => {
-    fc.assert(
+  it("64-bit values survive a round trip exactly", async () => {
+    await fc.assert(
       fc.property(word, (value) => {
         const bytes = Buffer.alloc(8);
         bytes.writeBigUInt64BE(value);
@@ -132,8 +132,8 @@ describe("primitives", () => {
     );
   });
 
-  it("a zxid is decoded exactly or rejected", () => {
-    fc.assert(
+  it("a zxid is decoded exactly or rejected", async () => {
+    await fc.assert(
       fc.property(word, (value) => {
         const bytes = Buffer.alloc(8);
         bytes.writeBigUInt64BE(value);
@@ -144,12 +144,12 @@ describe("primitives", () => {
     );
   });
 
-  it("longs within 2^53, ints and well-formed strings survive a round trip", () => {
+  it("longs within 2^53, ints and well-formed strings survive a round trip", async () => {
     const long = fc.integer({ min: Number.MIN_SAFE_INTEGER, max: Number.MAX_SAFE_INTEGER });
     const bmp = fc
       .string({ unit: "binary" })
       .filter((text) => !/[\u{10000}-\u{10ffff}\ud800-\udfff]/u.test(text));
-    fc.assert(
+    await fc.assert(
       fc.property(long, int32, bmp, fc.option(fc.uint8Array()), (l, i, text, bytes) => {
         const writer = new JuteWriter(1);
         writer.writeLong(l);
@@ -167,8 +167,8 @@ describe("primitives", () => {
     );
   });
 
-  it("a string without surrogates is written as plain UTF-8", () => {
-    fc.assert(
+  it("a string without surrogates is written as plain UTF-8", async () => {
+    await fc.assert(
       fc.property(fc.string({ unit: "binary" }), (text) => {
         fc.pre(!/[\ud800-\udfff]/.test(text));
         const writer = new JuteWriter();
@@ -180,10 +180,10 @@ describe("primitives", () => {
 });
 
 describe("frames, handshakes, multis, txns", () => {
-  it("frames are reassembled however the stream is split", () => {
+  it("frames are reassembled however the stream is split", async () => {
     const payloads = fc.array(fc.uint8Array({ maxLength: 70, size: "max" }), { maxLength: 12 });
-    const cuts = fc.infiniteStream(fc.integer({ min: 1, max: 90 }));
-    fc.assert(
+    const cuts = fc.iterator(fc.integer({ min: 1, max: 90 }), { minLength: Number.POSITIVE_INFINITY });
+    await fc.assert(
       fc.property(payloads, cuts, (frames, sizes) => {
         const stream = Buffer.concat(
           frames.flatMap((payload) => {
@@ -194,7 +194,7 @@ describe("frames, handshakes, multis, txns", () => {
         );
         const reader = new FrameReader(70);
         const out: string[] = [];
-        for (let at = 0; at < stream.length; ) {
+        for (let at = 0; at < stream.length;) {
           const size = sizes.next().value as number;
           const chunk = Buffer.from(stream.subarray(at, at + size));
           reader.push(chunk);
@@ -210,8 +210,8 @@ describe("frames, handshakes, multis, txns", () => {
     );
   });
 
-  it("any stream yields frames, an incomplete frame or a FrameLengthError, and buffers only what it received", () => {
-    fc.assert(
+  it("any stream yields frames, an incomplete frame or a FrameLengthError, and buffers only what it received", async () => {
+    await fc.assert(
       fc.property(fc.array(anyBytes, { maxLength: 5 }), (chunks) => {
         const reader = new FrameReader(64);
         let taken = 0;
@@ -234,8 +234,8 @@ describe("frames, handshakes, multis, txns", () => {
     );
   });
 
-  it("handshake decoders handle arbitrary bytes", () => {
-    fc.assert(
+  it("handshake decoders handle arbitrary bytes", async () => {
+    await fc.assert(
       fc.property(anyBytes, (bytes) => {
         attempt(() => decodeConnectRequest(bytes));
         attempt(() => decodeConnectResponse(bytes));
@@ -262,8 +262,8 @@ describe("frames, handshakes, multis, txns", () => {
     return writer.bytes();
   };
 
-  it("multi decoders handle arbitrary bytes, and their results survive a round trip", () => {
-    fc.assert(
+  it("multi decoders handle arbitrary bytes, and their results survive a round trip", async () => {
+    await fc.assert(
       fc.property(fc.oneof(multiLike, anyBytes), (bytes) => {
         attempt(() => readMultiResponse(new JuteReader(bytes)));
         const request = attempt(() => readMultiRequest(new JuteReader(bytes)));
@@ -285,8 +285,8 @@ describe("frames, handshakes, multis, txns", () => {
       return Buffer.concat([header, body]);
     });
 
-  it("txn decoders handle arbitrary bytes, and their results survive a round trip", () => {
-    fc.assert(
+  it("txn decoders handle arbitrary bytes, and their results survive a round trip", async () => {
+    await fc.assert(
       fc.property(fc.oneof(txnLike, anyBytes), (bytes) => {
         const txn = attempt(() => decodeTxn(bytes));
         if (txn === undefined) return;

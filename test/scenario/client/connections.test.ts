@@ -54,7 +54,7 @@ describe("handshake", () => {
     const { port } = await startInProcessServer();
     const client = await WireClient.open(port);
     const length = new Promise<number>((resolve) =>
-      client.socket.once("data", (chunk) => resolve(chunk.readInt32BE(0))),
+      client.socket.once("data", (chunk: Buffer) => resolve(chunk.readInt32BE(0))),
     );
     await client.handshake({ hasReadOnly: false });
     expect(await length).toBe(36);
@@ -294,7 +294,7 @@ describe("arbitrary bytes", () => {
       .map(([type, body]) => frame(Buffer.concat([requestBytes(1, type), body])));
     const stream = fc.tuple(fc.boolean(), fc.array(fc.oneof(chunk, framed, request), { maxLength: 20 }));
     await fc.assert(
-      fc.asyncProperty(stream, async ([hasSession, pieces]) => {
+      fc.property(stream, async ([hasSession, pieces]) => {
         const client = await WireClient.open(port);
         if (hasSession) client.send(greeting);
         for (const piece of pieces) client.send(piece);

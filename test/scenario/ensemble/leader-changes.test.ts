@@ -116,7 +116,7 @@ it("feed readers, HTTP requests and new clients wait for the next leader", { tim
 
   expect(await written).toBe(200);
   await (await connected).close();
-  for (let text = ""; !text.includes("dataChanged"); ) {
+  for (let text = ""; !text.includes("dataChanged");) {
     const { value, done } = await events.read();
     expect(done, text).toBe(false);
     text += value;

@@ -132,7 +132,7 @@ const FAULTS: Record<string, Fault> = {
         blocks: 1e6,
         bavail: 1e5,
       };
-      vi.spyOn(promises, "statfs").mockImplementation(async () => ({ ...space }));
+      vi.spyOn(promises, "statfs").mockImplementation(async () => ({ frsize: space.bsize, ...space }));
       return () => Object.assign(space, { bavail: 9e5 });
     },
   },

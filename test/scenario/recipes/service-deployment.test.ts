@@ -40,7 +40,7 @@ async function resets(trial: ServiceTrial): Promise<void> {
 async function backgroundErrors(trial: ServiceTrial): Promise<void> {
   const url = `${await trial.live.get("gateway")!.url()}/relay`;
   const endErrors = trial.inject("background-errors");
-  for (let failures = 0; failures < 3; ) if ((await statusOf(url)) !== 200) failures++;
+  for (let failures = 0; failures < 3;) if ((await statusOf(url)) !== 200) failures++;
   endErrors();
   // Three of four have been reported. Once their first second is over, the last must not get all traffic.
   const overAtMs = performance.now() + 1000;

@@ -67,7 +67,7 @@ async function behindPipe(port: number): Promise<Reader> {
   let text = "";
   const read = (): string => {
     try {
-      for (let bytes = 1; bytes > 0; ) {
+      for (let bytes = 1; bytes > 0;) {
         bytes = readSync(descriptor, buffer);
         text += buffer.toString("latin1", 0, bytes);
       }

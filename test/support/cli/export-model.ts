@@ -231,7 +231,7 @@ export async function exportAgainstModel(seed: number, rounds: number): Promise<
   for (const name of "abc") await put(`conf/${name}`);
   await check("start");
   for (let round = 0; round < rounds; round++)
-    for (const names = Object.keys(steps); names.length > 0; ) {
+    for (const names = Object.keys(steps); names.length > 0;) {
       const [name] = names.splice(random.below(names.length), 1);
       await steps[name!]!();
       await check(`round ${round}, ${name}`);

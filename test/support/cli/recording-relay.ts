@@ -43,7 +43,7 @@ export async function startRelay(
     for (const event of ["end", "close"]) socket.once(event, () => Object.assign(seen, { isClosed: true }));
     // Given the socket itself, TLS would read from its handle and miss the first bytes.
     const client = isTls
-      ? new TLSSocket(Duplex.from({ readable: socket, writable: socket }), {
+      ? new TLSSocket(Duplex.from({ readable: socket, writable: socket } as never), {
           isServer: true,
           secureContext,
           requestCert: true,

@@ -1,6 +1,6 @@
 // A random subtree on a real server, the model of it, and a client whose writes other clients disturb.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { createQuota } from "../../../src/actions/quota.ts";
 import { addRule } from "../../../src/actions/rules.ts";
 import { sendHistoryQuery } from "../../../src/client/feed/send-history-query.ts";

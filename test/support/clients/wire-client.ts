@@ -75,7 +75,7 @@ export class WireClient {
         resolve(how);
       });
     });
-    socket.on("data", (chunk) => this.#receive(chunk));
+    socket.on("data", (chunk: Buffer) => this.#receive(chunk));
   }
 
   /** A bare TCP connection: nothing sent. */

@@ -20,7 +20,7 @@ const log = new TxnLog({
 const snapshots = new SnapshotStore({ disk, timer: TURNS, directory: directory.snapDir, sliceBytes: 2000 });
 
 process.stdout.write(`${lastZxid}\n`);
-for (let zxid = lastZxid + 1; ; ) {
+for (let zxid = lastZxid + 1; ;) {
   for (const end = zxid + 1 + (zxid % 40); zxid < end; zxid++) {
     log.append(zx(zxid), payloadOf(zxid));
     target.replay(payloadOf(zxid));

@@ -80,7 +80,7 @@ export function scanLog(bytes: Uint8Array, chunk = 5000, recordBytesMax?: number
   const bufferBytes = Math.min(bytes.length + 1024, 1024 * 1024);
   const scanner = new LogScanner({ bufferBytes, ...(recordBytesMax !== undefined && { recordBytesMax }) });
   const records: LogRecord[] = [];
-  for (let at = 0; ; ) {
+  for (let at = 0; ;) {
     for (let record = scanner.next(); record !== undefined; record = scanner.next()) {
       records.push({ ...record, bytes: Buffer.from(record.bytes) });
     }

@@ -22,6 +22,7 @@ export function machineWith(volume: Partial<StatsFs> = {}): HostMachine {
   const largeVolume = {
     type: 0xef53,
     bsize: 4096,
+    frsize: 4096,
     blocks: 1e7,
     bfree: 5e6,
     bavail: 5e6,

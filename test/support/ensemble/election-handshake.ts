@@ -10,7 +10,7 @@ const HEADER_BYTES = 20;
 export function redirectReplies(from: Socket, replyPort: number, take: (bytes: Buffer) => void): void {
   let seen = Buffer.alloc(0);
   let hasHandshake = false;
-  from.on("data", (bytes) => {
+  from.on("data", (bytes: Buffer) => {
     if (hasHandshake) {
       take(bytes);
       return;

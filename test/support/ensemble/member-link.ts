@@ -98,8 +98,8 @@ class LinkProxy {
         if (pair.sockets.every((each) => each.closed)) this.#pairs.delete(pair);
       });
     if (this.#kind === "election") redirectReplies(from, this.replyPort, (bytes) => there.take(bytes));
-    else from.on("data", (bytes) => there.take(bytes));
-    to.on("data", (bytes) => back.take(bytes));
+    else from.on("data", (bytes: Buffer) => there.take(bytes));
+    to.on("data", (bytes: Buffer) => back.take(bytes));
     from.resume();
   }
 

@@ -160,7 +160,7 @@ export async function delayed(route: Route, delay: Delay): Promise<FlowScene> {
 
 /** Expects that the session expires in time, and that its client receives nothing from then on. */
 export async function expectExpiry(scene: FlowScene, withinMs: number): Promise<void> {
-  for (const endMs = scene.nowMs + withinMs; scene.hasSession && scene.nowMs < endMs; )
+  for (const endMs = scene.nowMs + withinMs; scene.hasSession && scene.nowMs < endMs;)
     await scene.clock.advance(100);
   expect(scene.hasSession).toBe(false);
   const expiredMs = scene.nowMs;

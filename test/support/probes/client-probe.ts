@@ -53,7 +53,7 @@ class Session {
   }
 
   async report(): Promise<string> {
-    for (const begun = this.#begun; this.#succeeded <= begun; ) await wait(1);
+    for (const begun = this.#begun; this.#succeeded <= begun;) await wait(1);
     const figures = Object.values(this.#figures);
     this.#figures = noFigures();
     return [this.#path, ...figures].join(" ");
@@ -90,7 +90,7 @@ class Session {
     }
     this.#figures.failed += failed;
     if (failed > 0) return false;
-    for (const end = performance.now() + EVENT_TIMEOUT_MS; !hasFired && performance.now() < end; )
+    for (const end = performance.now() + EVENT_TIMEOUT_MS; !hasFired && performance.now() < end;)
       await wait(1);
     if (!hasFired) this.#figures.missed++;
     return true;

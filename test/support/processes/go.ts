@@ -19,6 +19,6 @@ export function buildGoProgram(folder: string, program: string): void {
   if (built.has(program)) return;
   const args = ["build", "-buildvcs=false", "-o", program];
   if (spawnSync(findGo(), args, { cwd: join(REPOSITORY, folder), stdio: "inherit" }).status !== 0)
-    throw new Error(`cannot build ${folder}: it needs Go 1.21 or later, or micromamba`);
+    throw new Error(`cannot build ${folder}: it needs Go 1.27 or later, or micromamba`);
   built.add(program);
 }

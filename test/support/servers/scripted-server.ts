@@ -41,7 +41,7 @@ export class ScriptedServer {
   #serve(socket: Socket): void {
     const frames = new FrameReader(2 ** 30);
     this.#all.push(socket.on("error", () => {}));
-    socket.on("data", (bytes) => {
+    socket.on("data", (bytes: Buffer) => {
       if (this.isSilent) return;
       if (bytes.length === 4 && String(bytes) === "srvr") return void socket.end("Mode: standalone\n");
       frames.push(bytes);

@@ -33,7 +33,7 @@ export const SEPARATE_SUITES: Readonly<Record<string, ViteUserConfig>> = {
   ...suite("site", {
     globalSetup: [DEV_TOOLS],
     setupFiles: [LOCAL_NETWORK, CPU_METER],
-    experimental: MODULE_CACHE,
+    ...MODULE_CACHE,
     testTimeout: 120_000,
     // The first build of the site installs its dependencies.
     hookTimeout: 600_000,

@@ -21,7 +21,7 @@ function watchedClient(skipsFirst: boolean) {
   ports.turn();
   /** Refuses every connection, and ends with an attempt that is still open. */
   const refuseFor = async (ms: number) => {
-    for (const endMs = ports.nowMs + ms; ports.nowMs < endMs; ) {
+    for (const endMs = ports.nowMs + ms; ports.nowMs < endMs;) {
       const attempts = ports.dialed.length;
       ports.dialed.at(-1)!.handler.closed({ kind: "refused", message: "refuses connections" });
       await Promise.resolve();

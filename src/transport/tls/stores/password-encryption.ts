@@ -176,7 +176,7 @@ export interface Pkcs12Stretching {
 
 /** The key derivation function of PKCS#12 (RFC 7292, appendix B.2). */
 export function pkcs12Key(stretching: Pkcs12Stretching): Buffer {
-  for (const slices = pkcs12Slices(stretching); ; ) {
+  for (const slices = pkcs12Slices(stretching); ;) {
     const { done, value } = slices.next();
     if (done) return value;
   }

@@ -186,7 +186,7 @@ function chainOf(
   nowMs: number,
 ): X509Certificate[] {
   const chain = [own];
-  for (let last = own; ; ) {
+  for (let last = own; ;) {
     // A store may hold an issuer twice: beside the key, and as one to trust.
     const isNew = (other: X509Certificate) =>
       chain.every(({ raw }) => !raw.equals(other.raw)) &&

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { OpCode } from "../../../../src/protocol/opcode.ts";
 import { SubtreeRequest } from "../../../../src/protocol/operations/bulk/reads.ts";
@@ -66,9 +66,9 @@ function run(
   return { txns, digest: harness.machine.database.tree.treeDigest() };
 }
 
-it("writes that are prepared while sessions end have the same txns as if each had waited for the one before", () => {
+it("writes that are prepared while sessions end have the same txns as if each had waited for the one before", async () => {
   const owners = fc.array(session, { minLength: 3, maxLength: PATHS.length });
-  fc.assert(
+  await fc.assert(
     fc.property(
       owners,
       fc.array(step, { minLength: 4, maxLength: 24, size: "max" }),

@@ -58,7 +58,7 @@ class World {
   /** Adds a batch, and then keeps a random share of all znodes. */
   churn(sizeOf: () => number): void {
     const rng = this.#rng;
-    for (let bytes = 0; bytes < 12 * MIB; ) {
+    for (let bytes = 0; bytes < 12 * MIB;) {
       const path = `/${this.log.length}`;
       const size = sizeOf();
       this.commit(createBody(path, this.#value(path, size), { parentCVersion: this.log.length + 1 }));

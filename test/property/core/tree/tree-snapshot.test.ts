@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import type { Rng } from "../../../../src/base/ports.ts";
 import { createPrng } from "../../../../src/base/prng.ts";
@@ -150,8 +150,8 @@ function expectSame(recovered: Database, live: Database): void {
 }
 
 describe("a snapshot that is written in slices while the tree changes", () => {
-  it("reproduces the tree together with the log after it", () => {
-    fc.assert(
+  it("reproduces the tree together with the log after it", async () => {
+    await fc.assert(
       fc.property(
         fc.integer(),
         fc.integer({ min: 0, max: 120 }),
@@ -208,8 +208,8 @@ describe("a snapshot that is written in slices while the tree changes", () => {
 });
 
 describe("replaying txns that the tree already contains", () => {
-  it("changes nothing, from any starting point", () => {
-    fc.assert(
+  it("changes nothing, from any starting point", async () => {
+    await fc.assert(
       fc.property(
         fc.integer(),
         fc.integer({ min: 1, max: 200 }),
@@ -265,8 +265,8 @@ describe("arbitrary znodes", () => {
     stat,
   });
 
-  it("are written back byte for byte as they were read, with any field values", () => {
-    fc.assert(
+  it("are written back byte for byte as they were read, with any field values", async () => {
+    await fc.assert(
       fc.property(fc.uniqueArray(znode, { selector: ({ name }) => name, maxLength: 12 }), (znodes) => {
         const database = newDatabase();
         for (const id of [3, 4]) database.acl(id, ACLS[id]!);

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { createPrng } from "../../../../src/base/prng.ts";
 import { PayloadArena, type PayloadRef } from "../../../../src/core/tree/payload-arena.ts";
@@ -8,12 +8,12 @@ import { ZnodeStore } from "../../../../src/core/tree/znode-store.ts";
 /** The tree's storage layer: adding and removing entries never changes the other entries. */
 
 describe("PayloadArena", () => {
-  it("never mixes payloads up", () => {
+  it("never mixes payloads up", async () => {
     const length = fc.oneof(
       { weight: 6, arbitrary: fc.integer({ min: 1, max: 300 }) },
       { weight: 1, arbitrary: fc.integer({ min: 1, max: 20_000 }) },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(fc.record({ length, free: fc.nat(2), at: fc.nat() }), { maxLength: 300, size: "max" }),
         (steps) => {

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { WatchManager } from "../../../../src/core/watch/watch-manager.ts";
 import { WatchEventCode, WatcherType } from "../../../../src/core/watch/watch-types.ts";
@@ -158,8 +158,8 @@ function perform(kind: string, id: number, at: string, watches: WatchManager, mo
 }
 
 describe("WatchManager and the naive model", () => {
-  it("agree on every event, in trigger order, and on the remaining watches", () => {
-    fc.assert(
+  it("agree on every event, in trigger order, and on the remaining watches", async () => {
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 120, size: "max" }), (steps) => {
         let received: string[] = [];
         const watches = new WatchManager((id, type, at) => received.push(`${id} ${type} ${at}`));

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { chaosRun } from "../../../support/zab/chaos-run.ts";
 
@@ -8,14 +8,14 @@ import { chaosRun } from "../../../support/zab/chaos-run.ts";
  * tree per zxid; logs have no gaps; epochs never decrease; votes match the disk; replies are in order; and each
  * acknowledged write would survive an election by any quorum. At the end, every member has every txn.
  */
-test("an ensemble keeps every acknowledged write under any faults in any order", () => {
+test("an ensemble keeps every acknowledged write under any faults in any order", async () => {
   let acked = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat(), (seed) => {
       acked += chaosRun(seed).counts.acked;
     }),
     // Do not shrink: a smaller seed is not a simpler run.
-    { numRuns: 30, interruptAfterTimeLimit: 10_000, endOnFailure: true },
+    { numRuns: 30, plugins: [fc.interruptAfterTimeLimit(10_000)], endOnFailure: true },
   );
   expect(acked).toBeGreaterThan(0);
 });

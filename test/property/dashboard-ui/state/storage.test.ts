@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { VirtualClock } from "../../../../sim/virtual/virtual-clock.ts";
 import { createPrng } from "../../../../src/base/prng.ts";
@@ -27,7 +27,7 @@ describe("the log", () => {
       awaits: fc.boolean(),
     });
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.array(batch, { minLength: 1, maxLength: 15 }),
         fc.constantFrom(0, 4096, 10_000, 65536),
         fc.integer({ min: 1, max: 9000 }),
@@ -69,7 +69,7 @@ describe("the log", () => {
     );
   });
 
-  it("with any damage is either rejected or yields a prefix", () => {
+  it("with any damage is either rejected or yields a prefix", async () => {
     const whole = logBytes(range(1, 30), (zxid) =>
       payloadOf(zxid, createPrng(zxid).bytes((zxid * 37) % 700)),
     );
@@ -78,7 +78,7 @@ describe("the log", () => {
       at: fc.integer({ min: 0, max: whole.length + 2000 }),
       bytes: fc.uint8Array({ minLength: 1, maxLength: 40, size: "max" }),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(edit, { maxLength: 4 }),
         fc.integer({ min: 0, max: whole.length }),
@@ -96,8 +96,8 @@ describe("the log", () => {
     );
   });
 
-  it("of arbitrary bytes is read without an exception", () => {
-    fc.assert(
+  it("of arbitrary bytes is read without an exception", async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 3000, size: "max" }), fc.boolean(), (bytes, hasHeader) => {
         const file = hasHeader ? Buffer.concat([logBytes([]), bytes]) : Buffer.from(bytes);
         const { records, end } = scanLog(file, 700);
@@ -125,8 +125,8 @@ describe("a snapshot", () => {
     return target;
   };
 
-  it("survives a round trip with any slice and chunk sizes", () => {
-    fc.assert(
+  it("survives a round trip with any slice and chunk sizes", async () => {
+    await fc.assert(
       fc.property(
         fc.array(fc.integer({ min: 0, max: 6000 }), { maxLength: 40, size: "max" }),
         fc.integer({ min: 1, max: 9000 }),
@@ -144,11 +144,11 @@ describe("a snapshot", () => {
     );
   });
 
-  it("of arbitrary or edited bytes is rejected cleanly", () => {
+  it("of arbitrary or edited bytes is rejected cleanly", async () => {
     const database = new ZxidDatabase();
     for (const zxid of range(1, 20)) database.replay(payloadOf(zxid));
     const intact = encode(database, 500);
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.oneof(
           fc.uint8Array({ maxLength: 400, size: "max" }),
@@ -193,7 +193,7 @@ describe("recovery", () => {
       return out.take(0);
     };
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.constantFrom("log.1", "log.d", "snapshot.8", "snapshot.0"),
         fc.nat(5000),
         async (name, cut) => {

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { createPrng } from "../../../../src/base/prng.ts";
 import { FastLeaderElection } from "../../../../src/core/election/fast-leader-election.ts";
@@ -24,8 +24,8 @@ function rank(sid: number, { currentEpoch = 0, lastZxid = 0 }: DiskState): numbe
   return (currentEpoch * 100 + lastZxid) * 100 + sid;
 }
 
-test("without faults, all servers elect the most up-to-date one within one wait", () => {
-  fc.assert(
+test("without faults, all servers elect the most up-to-date one within one wait", async () => {
+  await fc.assert(
     fc.property(
       fc.integer(),
       fc
@@ -43,8 +43,8 @@ test("without faults, all servers elect the most up-to-date one within one wait"
   );
 });
 
-test("after any faults an ensemble settles on one leader, which is at least as up to date as some quorum", () => {
-  fc.assert(
+test("after any faults an ensemble settles on one leader, which is at least as up to date as some quorum", async () => {
+  await fc.assert(
     fc.property(fc.integer(), fc.array(holdings, { minLength: 5, maxLength: 5 }), (seed, all) => {
       const world = new ElectionWorld(membershipOf([1, 2, 3, 4, 5, -6]), { seed });
       const prng = createPrng(seed);
@@ -87,7 +87,7 @@ const long = fc.oneof(
   fc.integer({ min: 0, max: 2 ** 53 - 1 }),
 );
 
-test("a notification survives encoding and decoding", () => {
+test("a notification survives encoding and decoding", async () => {
   const vote = fc.record({
     state: fc.constantFrom(...PEER_STATES),
     leader: long,
@@ -95,7 +95,7 @@ test("a notification survives encoding and decoding", () => {
     electionEpoch: fc.oneof(fc.integer(), fc.integer({ min: 0, max: 2 ** 52 })),
     peerEpoch: long,
   });
-  fc.assert(
+  await fc.assert(
     fc.property(vote, fc.string({ unit: "grapheme" }), (provided, config) => {
       const payload = encodeNotification(provided, Buffer.from(config));
       expect(decodeNotification(payload)).toEqual({ ...provided, version: 2, config });
@@ -103,14 +103,14 @@ test("a notification survives encoding and decoding", () => {
   );
 });
 
-test("arbitrary bytes never make the machine throw, or send more than one reply per input", () => {
+test("arbitrary bytes never make the machine throw, or send more than one reply per input", async () => {
   const payload = fc.oneof(
     fc.uint8Array({ maxLength: 80, size: "max" }),
     fc
       .tuple(fc.integer({ min: 0, max: 3 }), fc.uint8Array({ minLength: 40, maxLength: 80, size: "max" }))
       .map(([state, rest]) => Buffer.from([0, 0, 0, state, ...rest])),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(fc.tuple(fc.integer({ min: 0, max: 7 }), payload), { maxLength: 50, size: "max" }),
       (messages) => {
@@ -142,7 +142,7 @@ test("arbitrary bytes never make the machine throw, or send more than one reply 
   );
 });
 
-test("arbitrary bytes on an election connection, in any chunks, are parsed or rejected", () => {
+test("arbitrary bytes on an election connection, in any chunks, are parsed or rejected", async () => {
   const start = fc.oneof(
     fc.uint8Array({ maxLength: 60, size: "max" }),
     fc
@@ -157,7 +157,7 @@ test("arbitrary bytes on an election connection, in any chunks, are parsed or re
         return message;
       }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(
       start,
       fc.uint8Array({ maxLength: 60, size: "max" }),

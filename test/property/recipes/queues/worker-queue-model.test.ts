@@ -194,7 +194,7 @@ it.each(seeds)(
       await run(1000);
       let isDrained = false;
       void Promise.all(queues.map((queue) => queue.drained())).then(() => (isDrained = true));
-      for (const endMs = now() + 300_000; !isDrained && now() < endMs; ) await run(500);
+      for (const endMs = now() + 300_000; !isDrained && now() < endMs;) await run(500);
       expect(model.violations).toEqual({});
       expect(isDrained).toBe(true);
       for (const job of model.jobs) job.isOver = true;

@@ -115,7 +115,7 @@ export class RandomRun {
   async #injectFaults(): Promise<void> {
     const { sleep } = this.observer;
     const repairs: Promise<unknown>[] = [];
-    for (const endMs = this.observer.nowMs + FAULTS_MS; this.observer.nowMs < endMs; ) {
+    for (const endMs = this.observer.nowMs + FAULTS_MS; this.observer.nowMs < endMs;) {
       await sleep(this.rng.below(1000));
       const repair = this.#injectFault();
       repairs.push(sleep(this.rng.below(this.draw(100, 500, 1500, 1.5 * SESSION_TIMEOUT_MS))).then(repair));

@@ -59,7 +59,7 @@ async function serve(
     const reader = new FrameReader();
     let index = -1;
     socket.on("error", () => {});
-    socket.on("data", (chunk) => {
+    socket.on("data", (chunk: Buffer) => {
       reader.push(chunk);
       for (let payload = reader.next(); payload !== undefined; payload = reader.next()) {
         if (index === -1) {

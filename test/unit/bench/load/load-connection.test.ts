@@ -42,7 +42,7 @@ function serve(socket: Socket, answer: Answer, timeoutMs: number): void {
   const reader = new FrameReader();
   let index = -1;
   socket.on("error", () => {});
-  socket.on("data", (chunk) => {
+  socket.on("data", (chunk: Buffer) => {
     reader.push(chunk);
     const out: Buffer[] = [];
     for (let payload = reader.next(); payload !== undefined; payload = reader.next()) {

@@ -11,8 +11,7 @@ it("this version of V8 accepts the server's flags", () => {
   expect(result).toMatchObject({ status: 0, stderr: "" });
 });
 
-it("a server keeps the size of its idle heap, from Node.js 26 on", async () => {
-  const isExpected = Number.parseInt(process.versions.node, 10) >= 26;
+it("a server keeps the size of its idle heap", async () => {
   // V8 cannot report a flag, but this tag is a hash of all their values. An unknown flag causes an error message.
   const contents = `
     import { cachedDataVersionTag, setFlagsFromString } from "node:v8";
@@ -26,7 +25,7 @@ it("a server keeps the size of its idle heap, from Node.js 26 on", async () => {
   const stdin = { contents, resolveDir: join(import.meta.dirname, "../../../../src/cli/process") };
   const { outputFiles } = await build({ stdin, bundle: true, platform: "node", write: false });
   const { stdout, stderr } = spawnSync(process.execPath, { input: outputFiles[0]!.text, encoding: "utf8" });
-  expect(stdout + stderr === "0", stdout + stderr).toBe(isExpected);
+  expect(stdout + stderr).toBe("0");
 });
 
 it("a server turns pretenuring off, and keeps V8's default marking", () => {

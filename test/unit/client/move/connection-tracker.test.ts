@@ -29,7 +29,7 @@ function encode(...fields: Field[]): Buffer {
 
 function framesOf(bytes: Uint8Array): Buffer[] {
   const frames: Buffer[] = [];
-  for (const reader = readerAt(bytes, 0); reader.remaining > 0; )
+  for (const reader = readerAt(bytes, 0); reader.remaining > 0;)
     frames.push(Buffer.from(reader.readBuffer()!));
   return frames;
 }
@@ -61,7 +61,7 @@ class Connection extends ConnectionTracker {
     for (const frame of framesOf(this.encodeResume(frameBytesMax))) {
       expect(frame.length).toBeLessThanOrEqual(frameBytesMax);
       if (intAt(frame, 0) !== MOVE_XID || intAt(frame, 8) !== MoveRequest.watches) continue;
-      for (const reader = readerAt(frame, 12); reader.remaining > 0; ) {
+      for (const reader = readerAt(frame, 12); reader.remaining > 0;) {
         const bits = reader.readByte();
         watches.push([reader.readString()!, bits]);
       }

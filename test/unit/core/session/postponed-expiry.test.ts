@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { SessionTracker } from "../../../../src/core/session/session-tracker.ts";
 
@@ -11,7 +11,7 @@ const anEvent = fc.record({
   waitedMs: fc.integer({ min: 1, max: 3 * TIMEOUT_MS }),
 });
 
-test("between two signs of its client, one interruption or election gives a session extra time, up to its timeout", () => {
+test("between two signs of its client, one interruption or election gives a session extra time, up to its timeout", async () => {
   const property = fc.property(
     fc.boolean(),
     fc.array(anEvent, { minLength: 12 }),
@@ -48,5 +48,5 @@ test("between two signs of its client, one interruption or election gives a sess
       }
     },
   );
-  fc.assert(property);
+  await fc.assert(property);
 });

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { ALL_SCANNERS, formatted, issueOf } from "../../../../dashboard-ui/editor/languages.ts";
 import { fieldChanges } from "../../../../dashboard-ui/values/field-changes.ts";
@@ -53,7 +53,7 @@ test.each([
   },
 );
 
-test("the JSON check accepts exactly what JSON.parse accepts", () => {
+test("the JSON check accepts exactly what JSON.parse accepts", async () => {
   const damaged = fc
     .tuple(fc.json({ maxDepth: 3 }), fc.nat(), fc.constantFrom("", ...'{}[]",:\\0.-e \n'))
     .map(([text, at, sign]) => text.slice(0, at % text.length) + sign + text.slice((at % text.length) + 1));
@@ -65,7 +65,7 @@ test("the JSON check accepts exactly what JSON.parse accepts", () => {
     }
   };
   const agrees = (text: string) => (issueOf("JSON", text) === undefined) === isValid(text);
-  fc.assert(fc.property(fc.oneof(fc.json(), damaged), agrees), { numRuns: 500 });
+  await fc.assert(fc.property(fc.oneof(fc.json(), damaged), agrees), { numRuns: 500 });
 });
 
 test("the language is guessed from the name, then from the text", () => {

@@ -1,5 +1,5 @@
 import { gzipSync } from "node:zlib";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { fromBase64, fromHex, toBase64 } from "../../../../dashboard-ui/values/bytes.ts";
 import { decompress } from "../../../../dashboard-ui/values/decompress.ts";
@@ -10,11 +10,11 @@ import { timeSlots, valuesIn } from "../../../../dashboard-ui/values/series.ts";
 import { viewsOf } from "../../../../dashboard-ui/values/views.ts";
 import { exportLines, readExport } from "../../../../src/actions/export/export-file.ts";
 
-test("any bytes can be viewed, and pass through the editor unchanged", () => {
+test("any bytes can be viewed, and pass through the editor unchanged", async () => {
   const texts = fc
     .array(fc.constantFrom("\r", "\n", "\r\n", "\ufeff", "\0", "ü", "<a>", "{"))
     .map((parts) => new TextEncoder().encode(parts.join("")));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(texts, fc.uint8Array()), (bytes) => {
       for (const view of viewsOf(bytes)) view.text();
       const { form, text } = draftOf(bytes);
@@ -26,8 +26,8 @@ test("any bytes can be viewed, and pass through the editor unchanged", () => {
   expect(() => fromHex("abc")).toThrow("left over");
 });
 
-test("indenting changes only white space", () => {
-  fc.assert(
+test("indenting changes only white space", async () => {
+  await fc.assert(
     fc.property(
       fc.jsonValue({ maxDepth: 5 }),
       (value) => indentJson(JSON.stringify(value)) === JSON.stringify(value, null, 2),

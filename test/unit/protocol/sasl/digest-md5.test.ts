@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { createPrng } from "../../../../src/base/prng.ts";
 import { digestProof, digestSecret } from "../../../../src/protocol/sasl/digest-md5.ts";
@@ -203,8 +203,8 @@ describe("DIGEST-MD5 as the server", () => {
     expect(rejection(edit)).toMatch(expected);
   });
 
-  it("never accepts random input, and never throws", () => {
-    fc.assert(
+  it("never accepts random input, and never throws", async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 300, size: "max" }), (noise) => {
         const server = acceptor({ "": "", bob: "secret" });
         server.respond(noise);

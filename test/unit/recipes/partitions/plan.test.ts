@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { createPrng } from "../../../../src/base/prng.ts";
 import { balance } from "../../../../src/recipes/partitions/balance.ts";
@@ -13,8 +13,8 @@ import { Quarantine } from "../../../../src/recipes/partitions/quarantine.ts";
 const listOf = (length: number): Set<string> => new Set(Array.from({ length }, (_, n) => `p${n}`));
 
 describe("balance", () => {
-  test("keeps loads within one, and moves only the share of the worker that joins or leaves", () => {
-    fc.assert(
+  test("keeps loads within one, and moves only the share of the worker that joins or leaves", async () => {
+    await fc.assert(
       fc.property(
         fc.nat(200),
         fc.array(fc.option(fc.nat(), { freq: 2 }), { maxLength: 40, size: "max" }),
@@ -36,10 +36,10 @@ describe("balance", () => {
     );
   });
 
-  test("repairs any assignment of workers with different lists, and then leaves it alone", () => {
+  test("repairs any assignment of workers with different lists, and then leaves it alone", async () => {
     const names = fc.subarray([...listOf(20)]);
     const share = fc.record({ partitions: names, accepted: names.map((list) => new Set(list)) });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(share), (shares) => {
         const loads = balance(shares);
         expect(loads.flat().sort()).toEqual(
@@ -88,7 +88,7 @@ class Group {
 
   pass(ms: number): void {
     this.#nowMs += ms;
-    for (let before = ""; before !== JSON.stringify(this.members); ) {
+    for (let before = ""; before !== JSON.stringify(this.members);) {
       before = JSON.stringify(this.members);
       const { assignments } = this.#plan.decide(this.members, this.#nowMs);
       for (const { problem } of assignments.flatMap(({ notices }) => notices)) this.problems.add(problem);

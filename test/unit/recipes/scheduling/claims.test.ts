@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import {
   type Claims,
@@ -7,9 +7,9 @@ import {
   withClaim,
 } from "../../../../src/recipes/scheduling/claims.ts";
 
-test("no claim is forgotten, whatever the clocks say, and the space is bounded", () => {
+test("no claim is forgotten, whatever the clocks say, and the space is bounded", async () => {
   const steps = fc.array(fc.tuple(fc.nat(100_000), fc.nat(100_000)), { minLength: 200 });
-  fc.assert(
+  await fc.assert(
     fc.property(steps, (all) => {
       let claims: Claims = [];
       for (const [dueMs, ensembleMs] of all)

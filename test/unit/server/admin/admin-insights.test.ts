@@ -37,7 +37,7 @@ function recording() {
     gauges,
   });
   const next = () => {
-    for (const last = history.samples.at(-1); history.samples.at(-1) === last; ) ports.tick();
+    for (const last = history.samples.at(-1); history.samples.at(-1) === last;) ports.tick();
     return history.samples.at(-1);
   };
   return { ...parts, state, history, next };
@@ -140,7 +140,7 @@ test("a follower records changes only while they are being requested", () => {
   write(cluster, 3, "/a");
   const { changes, cursor } = feed.read([]);
   expect(changes).toMatchObject([{ kind: "created", path: "/a" }]);
-  for (const end = ports.nowMs + FEED_LIMITS.lingerMs; ports.nowMs < end; ) ports.tick();
+  for (const end = ports.nowMs + FEED_LIMITS.lingerMs; ports.nowMs < end;) ports.tick();
   expect(cluster.peer(1).database.observers.size).toBe(0);
   expect(feed.read([], cursor)).toMatchObject({ changes: [], hasGap: true });
 });

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it, vi } from "vitest";
 import { VirtualClock } from "../../../../sim/virtual/virtual-clock.ts";
 import type { VirtualDisk } from "../../../../sim/virtual/virtual-disk.ts";
@@ -95,7 +95,7 @@ describe("files", () => {
       preAllocBytes: fc.constantFrom(0, 8192, 65536),
       fileBytesMax: fc.constantFrom(0, 20_000),
     });
-    const property = fc.asyncProperty(
+    const property = fc.property(
       someOptions,
       fc.array(aRecord, { minLength: 1, maxLength: 8 }),
       async (options, records) => {

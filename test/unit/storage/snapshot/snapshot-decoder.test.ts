@@ -48,7 +48,7 @@ it.each([1, 7, 100, 4096, 5000, 36_000, 45_000])(
       const input = file.subarray(isBare ? SNAPSHOT_HEADER_BYTES : 0);
       const memory = Buffer.alloc(size);
       let taken = 0;
-      for (let last: number | undefined; last === undefined && taken < input.length; ) {
+      for (let last: number | undefined; last === undefined && taken < input.length;) {
         const chunk = memory.subarray(0, input.copy(memory, 0, taken));
         if (isBare) last = decoder.take(chunk);
         else decoder.push(chunk);

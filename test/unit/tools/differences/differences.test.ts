@@ -29,7 +29,6 @@ import {
   EXPIRED,
   EXTENSIONS,
 } from "../../../support/security/certificate-builder.ts";
-import { LOADS_SHA1_CERTIFICATE } from "../../../support/security/sha1-certificates.ts";
 import { TestCa } from "../../../support/security/test-ca.ts";
 
 /** File contents by name. `DIR` is replaced by their directory, and `cfg` is appended to a working zoo.cfg. */
@@ -116,7 +115,7 @@ const CASES: readonly (readonly [id: string, impact: Impact, files: Files])[] = 
   ["jvm-lookups", "breaks", flags("-Djava.security.krb5.kdc=kdc.test")],
   ["certificate-without-name", "breaks", quorumTls(["192.0.2.1"])],
   ["constrained-authority", "breaks", issued({ days: EXPIRED, extensions: [EXTENSIONS.onlyExampleNames] })],
-  ["weak-certificate", LOADS_SHA1_CERTIFICATE ? "breaks" : "refused", issued({}, { hash: "sha1" })],
+  ["weak-certificate", "breaks", issued({}, { hash: "sha1" })],
   ["auth-to-local", "refused", flags("-Dzookeeper.security.auth_to_local=RULE:[1:\\$1](\\\\X)s/a/b/")],
   ["invalid-value", "refused", flags("-Dzookeeper.snapCount=many")],
   ["java-provider", "refused", { ...quorumTls(["zk1"]), "key.pem": "no key" }],

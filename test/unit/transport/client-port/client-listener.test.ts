@@ -225,7 +225,7 @@ it("leaks no listeners while a long response repeatedly waits for its reader", a
   const socket = connect(port, "127.0.0.1").resume();
   await recorder.until(() => recorder.connections.length === 1);
   const part = Buffer.alloc(256 * 1024);
-  for (let waits = 0; waits <= socket.getMaxListeners(); ) {
+  for (let waits = 0; waits <= socket.getMaxListeners();) {
     const sent = recorder.connections[0]!.sendPart(part);
     if (sent !== undefined) waits++;
     await sent;

@@ -36,7 +36,7 @@ describe("limits", () => {
     await recorder.until(() => recorder.connections.length === 1);
     const connection = recorder.connections[0]!;
     const received: Buffer[] = [];
-    client.socket.on("data", (chunk) => received.push(chunk));
+    client.socket.on("data", (chunk: Buffer) => received.push(chunk));
     client.socket.pause();
     // One byte fits into the socket buffer of every system.
     expect(connection.send(Buffer.of(0))).toBe(true);
@@ -74,7 +74,7 @@ describe("limits", () => {
     await recorder.until(() => recorder.connections.length === 1);
     const connection = recorder.connections[0]!;
     const received: Buffer[] = [];
-    client.socket.removeAllListeners("data").on("data", (chunk) => received.push(chunk));
+    client.socket.removeAllListeners("data").on("data", (chunk: Buffer) => received.push(chunk));
     const sent: Buffer[] = [];
     for (let round = 0; round < 2; round++) {
       const buffers = Array.from({ length: 1 + UNCOPIED_OUTPUTS_MAX }, () => Buffer.alloc(2 * 1024 * 1024));

@@ -29,7 +29,7 @@ async function behind(values: readonly Buffer[], backlogs: BacklogBudget) {
   for (const [index, value] of values.entries()) {
     const client = await WireClient.open(port);
     const received: Buffer[] = [];
-    client.socket.removeAllListeners("data").on("data", (chunk) => received.push(chunk));
+    client.socket.removeAllListeners("data").on("data", (chunk: Buffer) => received.push(chunk));
     client.socket.pause();
     await recorder.until(() => recorder.connections.length > index);
     const connection = recorder.connections[index]!;

@@ -1,6 +1,6 @@
 // Both ends of a thread's channel, with sockets in memory. interop/operator/io-threads.test.ts has real threads.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it, vi } from "vitest";
 import { recommendedIoThreads } from "../../../../src/monitor/health/thread-checks.ts";
 import { OpCode, Xid } from "../../../../src/protocol/opcode.ts";
@@ -56,7 +56,7 @@ function start() {
 const reply = (header: number, value: number, bytes: number) =>
   frame(Buffer.concat([Buffer.alloc(16, header), Buffer.alloc(bytes, 7), Buffer.of(value)]));
 
-it("every socket gets exactly its own bytes, in both directions, however the threads interleave", () => {
+it("every socket gets exactly its own bytes, in both directions, however the threads interleave", async () => {
   const step = fc.record({
     act: fc.constantFrom("write", "write", "write", "arrive", "pause", "resume", "main", "thread", "trim"),
     id: fc.nat(2),
@@ -66,7 +66,7 @@ it("every socket gets exactly its own bytes, in both directions, however the thr
       maxLength: 3,
     }),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 40, size: "max" }), (steps) => {
       const { link, budget, run, settle, connect } = start();
       const clients = [0, 1, 2].map((id) => ({

@@ -1,7 +1,7 @@
 // The main thread predicts which output an I/O thread shares. These tests compare that with the thread's real copies.
 import type { Socket } from "node:net";
 import { Duplex } from "node:stream";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { EncryptedSocket } from "../../../../src/transport/client-port/encrypted-socket.ts";
 import { OutputCopies } from "../../../../src/transport/client-port/output-copies.ts";
@@ -41,10 +41,10 @@ function backlogsOf(outputs: readonly Buffer[], packs: boolean): { counted: numb
 const reply = (xid: number, value: number, bytes: number): Buffer =>
   frame(Buffer.concat([Buffer.alloc(16, xid), Buffer.alloc(bytes, value)]));
 
-it("the budget counts all the copies that a thread holds", () => {
+it("the budget counts all the copies that a thread holds", async () => {
   const replies = fc.array(fc.constantFrom(0, 1, 1, 2), { minLength: 1, maxLength: 2 });
   const clients = fc.array(replies, { minLength: 6 });
-  fc.assert(
+  await fc.assert(
     fc.property(clients, fc.constantFrom(70_000, 100_000), fc.boolean(), (values, bytes, packs) => {
       const outputs = values.map((each, xid) =>
         Buffer.concat(each.map((value) => reply(xid, value, value === 0 ? 9 : bytes))),

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import type { ChangeSink } from "../../../../../src/core/tree/tree-types.ts";
 import { OpCode } from "../../../../../src/protocol/opcode.ts";
@@ -104,8 +104,8 @@ const txn = fc.record({
 });
 
 describe("DataTree and the naive model", () => {
-  it("agree after any txns", () => {
-    fc.assert(
+  it("agree after any txns", async () => {
+    await fc.assert(
       fc.property(fc.array(txn, { maxLength: 60, size: "max" }), (txns) => {
         const tree = newTree();
         const model = new ReferenceTree();

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { printLine } from "../../../../../src/cli/commands/history/line-text.ts";
 import type {
@@ -144,9 +144,9 @@ describe("a difference", () => {
   });
 });
 
-test("applying the printed difference to the old lines gives the new lines", () => {
+test("applying the printed difference to the old lines gives the new lines", async () => {
   const lines = fc.array(fc.constantFrom("a", "b", "c", "-d", "+e"), { maxLength: 8 });
-  fc.assert(
+  await fc.assert(
     fc.property(lines, lines, lines, lines, (start, removed, added, end) => {
       const old: string[] = [...start, ...removed, ...end];
       const fresh: string[] = [...start, ...added, ...end];

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { tokenize } from "../../../../../src/cli/shell/parsing/tokenize.ts";
 
@@ -22,9 +22,9 @@ describe("tokenize", () => {
     expect(tokenize(line)).toEqual(args);
   });
 
-  it("recovers any args that were quoted with a quote character that they do not contain", () => {
+  it("recovers any args that were quoted with a quote character that they do not contain", async () => {
     const arg = fc.string({ unit: fc.constantFrom("a", " ", "'", "/", "-") });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(arg), (args) => {
         expect(tokenize(args.map((each) => `"${each}"`).join(" "))).toEqual(args);
       }),

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { mergeReports, suggestRules } from "../../../../../src/actions/rules.ts";
 import { ClientAccess } from "../../../../../src/core/access/rules/client-access.ts";
@@ -59,11 +59,11 @@ describe("a rule", () => {
   });
 });
 
-it("the index of subtrees finds what a comparison with each finds", () => {
+it("the index of subtrees finds what a comparison with each finds", async () => {
   const path = fc
     .array(fc.constantFrom("a", "ab", "Aa", "BB"), { maxLength: 4 })
     .map((names) => `/${names.join("/")}`);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(path), path, (tops, wanted) => {
       const index = new SubtreeIndex(tops.map((top) => [top, top]));
       const expected = [...new Set(tops)].filter((top) => isInSubtree(wanted, top));

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { REMOVALS_MAX } from "../../../../../src/core/pipeline/txns/txn-budget.ts";
 import {
@@ -123,13 +123,13 @@ describe("removeRecursive", () => {
     expect(remove(client, "/long")).toBe(NOTEMPTY);
   });
 
-  it("equals the same operations on a model, whatever is outstanding or earlier in the multi", () => {
+  it("equals the same operations on a model, whatever is outstanding or earlier in the multi", async () => {
     const path = fc
       .array(fc.constantFrom("a", "b"), { minLength: 1, maxLength: 3 })
       .map((names) => `/${names.join("/")}`);
     const step = fc.record({ path, type: fc.constantFrom(502, 502, 502, 503, 505) });
     const request = fc.record({ steps: fc.array(step, { maxLength: 5 }), persists: fc.boolean() });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(request, { minLength: 5, maxLength: 25, size: "max" }), (requests) => {
         const { server, client } = start(["/a", "/a/a", "/b"]);
         let model = new Set(["/a", "/a/a", "/b"]);
@@ -382,7 +382,7 @@ describe("lists", () => {
 describe("pages of children", () => {
   function pages(client: HarnessClient, maxReturned: number, watch = false): (string | null)[][] {
     const all: (string | null)[][] = [];
-    for (let minCzxid = 0, czxidOffset = 0; minCzxid !== -1; ) {
+    for (let minCzxid = 0, czxidOffset = 0; minCzxid !== -1;) {
       if (watch) expect(zk.checkWatches(client, "/a", 1)).toBe(ErrorCode.NOWATCHER);
       const request = { path: "/a", maxReturned, minCzxid, czxidOffset, watch };
       const page = ChildrenPageResponse.read(

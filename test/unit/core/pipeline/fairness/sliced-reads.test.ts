@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test, vi } from "vitest";
 import {
   PATHS_PER_TURN,
@@ -96,7 +96,7 @@ function perform(writer: HarnessClient, owner: HarnessClient, kind: string, path
   else if (!owner.isClosed) owner.request(OpCode.closeSession);
 }
 
-test("a sliced read yields the replies and events of an uninterrupted read at the zxid of its reply", () => {
+test("a sliced read yields the replies and events of an uninterrupted read at the zxid of its reply", async () => {
   const requests = [
     [OpCode.multiRead, multiRead()],
     [OpCode.setWatches2, setWatches("dataWatches")],
@@ -105,7 +105,7 @@ test("a sliced read yields the replies and events of an uninterrupted read at th
     [OpCode.setWatches2, setWatches("persistentRecursiveWatches")],
   ] as const;
   let overtaken = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.constantFrom(...requests),
       fc.array(write, { minLength: 1, maxLength: 6 }),

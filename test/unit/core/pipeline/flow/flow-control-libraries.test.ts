@@ -141,7 +141,7 @@ describe.each(ROUTES)("%s", (route) => {
     client.send(WRITE, 200);
     await clock.advance(TIMEOUT_MS / 3);
     // The Java client sends a ping that is almost due when a reply wakes it.
-    for (const before = client.replies.length; client.replies.length === before; ) await clock.advance(5);
+    for (const before = client.replies.length; client.replies.length === before;) await clock.advance(5);
     client.ping();
     client.socket.pause();
     await expectExpiry(scene, EXPIRY_MS);

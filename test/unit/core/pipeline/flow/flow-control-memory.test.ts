@@ -94,7 +94,7 @@ describe.each(ROUTES)("%s", (route) => {
 
   it("a slow client that does not ping keeps its session while it takes earlier replies", async () => {
     const scene = await behind(20);
-    for (const endMs = scene.nowMs + 3 * TIMEOUT_MS; scene.nowMs < endMs && !scene.client.isClosed; ) {
+    for (const endMs = scene.nowMs + 3 * TIMEOUT_MS; scene.nowMs < endMs && !scene.client.isClosed;) {
       await scene.clock.advance(50);
       expect(scene.hasSession).toBe(true);
     }

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { Inbox } from "../../../../../src/core/pipeline/flow/inbox.ts";
 import { Inboxes } from "../../../../../src/core/pipeline/flow/inboxes.ts";
@@ -6,9 +6,9 @@ import { newConnection, newContext } from "../../../../support/core/pipeline-par
 
 const KIB = 1024;
 
-it("an inbox returns copies of its frames in order, in little more than their size", () => {
+it("an inbox returns copies of its frames in order, in little more than their size", async () => {
   const sizes = fc.oneof(fc.nat(100), fc.nat(40 * KIB), fc.constant(-1));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(sizes, { maxLength: 60, size: "max" }), (steps) => {
       const inbox = new Inbox("ordinary", 0);
       const model = [] as Buffer[];

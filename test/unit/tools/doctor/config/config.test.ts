@@ -18,7 +18,6 @@ import {
   EXPIRED,
   EXTENSIONS,
 } from "../../../../support/security/certificate-builder.ts";
-import { LOADS_SHA1_CERTIFICATE } from "../../../../support/security/sha1-certificates.ts";
 import { TestCa, validDays } from "../../../../support/security/test-ca.ts";
 
 type Entries = Record<string, string | number | boolean | undefined>;
@@ -159,7 +158,7 @@ const FAULTS: Record<string, Entries | ((fixture: ConfigFixture) => Entries | un
   "certificate-untrusted": (fixture) => fixture.tls({}, new TestCa("Other")),
   "certificate-wrong-host": (fixture) => fixture.tls({ hosts: ["zk2"] }),
   "certificate-wrong-usage": (fixture) => fixture.tls({ use: "client" }),
-  [LOADS_SHA1_CERTIFICATE ? "certificate-weak" : "certificate-weak config-refused"]: (fixture) => {
+  "certificate-weak": (fixture) => {
     const issuer = buildCa("Root");
     return fixture.tlsWith(build("zk1", { issuer, host: "zk1", hash: "sha1" }), issuer);
   },
