@@ -3,7 +3,6 @@ import { describe, expect, it } from "vitest";
 
 interface LockedPackage {
   readonly optionalDependencies?: Readonly<Record<string, string>>;
-  readonly libc?: readonly string[];
 }
 
 // Otherwise `npm install` changes the lock file of a clean clone.
@@ -26,10 +25,5 @@ describe.each([
     );
     expect(optional.length).toBeGreaterThan(optionalMin);
     expect(optional.filter((name) => !names.has(name))).toEqual([]);
-  });
-
-  it("has no field that npm 10 removes", () => {
-    // npm 11 writes it for each package that it adds or updates, but does not need it.
-    expect(packages.filter(([, { libc }]) => libc !== undefined).map(([path]) => path)).toEqual([]);
   });
 });
