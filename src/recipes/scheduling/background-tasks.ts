@@ -14,7 +14,9 @@ interface Message {
   readonly key?: string;
   readonly event?: string;
   readonly context?: { readonly date?: string };
-  /** Whether the task's function was running when the task stopped. */
+  /** The runs whose function was running when the task stopped. */
+  readonly activeRunIds?: readonly string[];
+  /** node-cron 4.6 says only whether there was such a run. */
   readonly executing?: boolean;
 }
 
@@ -56,7 +58,8 @@ function observe(child: ChildProcess): void {
   child.on("message", (message: Message | null) => {
     relayed = undefined;
     if (message?.type === "coordinator:complete") runs.delete(message.key);
-    if (message?.event === "task:stopped" && message.executing === false) begun?.abort(CANCELLED);
+    const isIdle = message?.activeRunIds?.length === 0 || message?.executing === false;
+    if (message?.event === "task:stopped" && isIdle) begun?.abort(CANCELLED);
     const [, run] = [...runs].find(([key]) => key?.endsWith(`:${message?.context?.date}`)) ?? [];
     if (run === undefined) return;
     if (message?.event === "execution:started") begun = run;
