@@ -12,10 +12,8 @@ import {
   WORKERS,
 } from "./test/support/suites/suites.ts";
 
-/** Projects do not extend the root, because an inherited `maxWorkers` would override `--maxWorkers`. */
 function project(test: TestProjectInlineConfiguration["test"]): TestProjectInlineConfiguration {
   return {
-    extends: false,
     resolve: { alias: PACKAGE_NAMES },
     plugins: NATIVE_SOURCES,
     test: {
@@ -24,7 +22,6 @@ function project(test: TestProjectInlineConfiguration["test"]): TestProjectInlin
       hookTimeout: 300_000,
       env: NO_EXTRA_CAS,
       ...SHARED_PROCESS,
-      ...MODULE_CACHE,
       ...test,
     },
   };

@@ -24,13 +24,16 @@ const LAST = ["test/interop/reliability/limits.test.ts", "test/interop/reliabili
 
 const { include, exclude } = filesOf("interop");
 
+/** Each file runs several servers, so memory sets a limit where cores do not. */
+const maxWorkers = Math.min(WORKERS, 6);
+
 function project(test: TestProjectInlineConfiguration["test"]): TestProjectInlineConfiguration {
   const timeouts = { testTimeout: 240_000, hookTimeout: 240_000 };
   return {
     extends: false,
     resolve: { alias: PACKAGE_NAMES },
     plugins: NATIVE_SOURCES,
-    test: { root, exclude, ...SHARED_PROCESS, ...timeouts, ...MODULE_CACHE, ...test },
+    test: { root, exclude, ...SHARED_PROCESS, ...timeouts, ...MODULE_CACHE, maxWorkers, ...test },
   };
 }
 
@@ -46,8 +49,6 @@ export default defineConfig({
       project({ name: "last", include: LAST, maxWorkers: 1, sequence: { groupOrder: 1 } }),
     ],
     globalSetup: [FRESH_BUILD, DEV_TOOLS, "test/support/servers/class-archives.ts"],
-    // Each file runs several servers, so memory sets a limit where cores do not.
-    maxWorkers: Math.min(WORKERS, 6),
     ...MODULE_CACHE,
   },
 });
