@@ -6,6 +6,8 @@ import { expectSoon, type FeatureCheck, jsonLines, repeat, type Site } from "./f
 const SECRET = "leaked-value";
 /** How a command says where a member's history begins. */
 const REACH = /reaches back|begins|starts at/i;
+/** A gap in the log may hide a later deletion, so `undo` does not choose, and prints a command for the one it sees. */
+const OFFER_AT_GAP = /menagerie (undo .*?) --server .*are missing from the log/s;
 
 interface Change {
   readonly path?: string;
@@ -43,6 +45,8 @@ export async function checkUndo(site: Site): Promise<FeatureCheck> {
       const findings = await findingsOf(site, async (member) => {
         const { isOk, text } = await commandAt(site, member, "undo", path, "--dry-run");
         if (isOk || (withoutHistory.has(member.sid) && REACH.test(text))) return [];
+        const offered = withoutHistory.has(member.sid) && OFFER_AT_GAP.exec(text)?.[1]?.split(" ");
+        if (offered && (await commandAt(site, member, ...offered, "--dry-run")).isOk) return [];
         return [`undo fails: ${text.trim()}`];
       });
       const keeper = site.installation.members.find(({ sid }) => !withoutHistory.has(sid));
