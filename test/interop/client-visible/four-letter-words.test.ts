@@ -84,32 +84,30 @@ describe("four-letter words", () => {
   async function compareAnswers(
     word: string | Uint8Array,
     shape: (answer: string, subject: ServerProcess) => unknown,
+    servers = subjects,
   ) {
     const answers = await Promise.all(
-      subjects.map(async (subject) => shape(await fourLetterWord(subject.port, word), subject)),
+      servers.map(async (subject) => shape(await fourLetterWord(subject.port, word), subject)),
     );
     for (const [index, answer] of answers.entries()) {
-      if (index > 0) expect(answers[0], `${subjects[index]!.kind} answers otherwise`).toEqual(answer);
+      if (index > 0) expect(answers[0], `${servers[index]!.kind} answers otherwise`).toEqual(answer);
     }
     return answers[0];
   }
 
-  test.each([
-    "ruok",
-    "isro",
-    "gtmk",
-    "conf",
-    "stat",
-    "srvr",
-    "cons",
-    "dump",
-    "wchs",
-    "wchc",
-    "wchp",
-    "dirs",
-    "hash",
-  ])("%s", async (word) => {
-    await compareAnswers(word, mask);
+  test.each(["ruok", "isro", "gtmk", "conf", "stat", "srvr", "cons", "dump", "wchp", "dirs", "hash"])(
+    "%s",
+    async (word) => {
+      await compareAnswers(word, mask);
+    },
+  );
+
+  test("wchs and wchc list a connection whose watch has fired, which Apache does only up to 3.9.6", async () => {
+    const older = subjects.filter(({ kind }) => kind !== "apache-3.9");
+    for (const word of ["wchs", "wchc"]) await compareAnswers(word, mask, older);
+    const fired = clients.filter(({ name }) => name === "fired");
+    await Promise.all(fired.map((client) => client.call(exists("/later", true))));
+    for (const word of ["wchs", "wchc"]) await compareAnswers(word, mask);
   });
 
   test("envi has the same keys", async () => {

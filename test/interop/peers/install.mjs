@@ -15,7 +15,8 @@ const PYTHON_PACKAGES = [
 ];
 /** kazoo's own tests need these for their certificates, for Kerberos and for the other event loops. */
 const KAZOO_TEST_PACKAGES = [
-  "pyOpenSSL==26.5.1",
+  // Their certificates need X509.add_extensions, which later versions lack.
+  "pyOpenSSL==24.2.1",
   "pyjks==20.0.0",
   "kerberos==1.3.1",
   "gevent==26.9.0",

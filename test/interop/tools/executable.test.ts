@@ -86,7 +86,7 @@ test("runs the Kerberos helper with the native package beside it", async () => {
   onTestFinished(() => stopProcess(helper));
   helper.send({ number: 1, name: "load", args: [] });
   const reply = await new Promise((resolve) => helper.once("message", resolve).once("exit", resolve));
-  expect(reply).toEqual({ number: 1, value: expect.stringMatching(/^7\./) });
+  expect(reply).toEqual({ number: 1, value: expect.stringMatching(/^8\./) });
 });
 
 test("carries the licences of the packages in it", () => {

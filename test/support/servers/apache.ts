@@ -1,4 +1,5 @@
 import { existsSync, readFileSync } from "node:fs";
+import { machine } from "node:os";
 import { join } from "node:path";
 import { REPOSITORY } from "../repository/root.ts";
 
@@ -38,6 +39,8 @@ export function javaCommand(kind: ApacheKind, configFile: string, flags: string[
     "-XX:+UseSerialGC",
     "-XX:TieredStopAtLevel=1",
     "-Djava.net.preferIPv4Stack=true",
+    // Only Debian's own JVM knows where its native Snappy library is.
+    ...(kind === "apache-3.8" ? [`-Djava.library.path=/usr/lib/${machine()}-linux-gnu/jni`] : []),
     ...(existsSync(classArchive(kind)) ? [`-XX:SharedArchiveFile=${classArchive(kind)}`] : []),
   ];
   return ["java", ...options, ...flags, "-cp", classPath(kind), MAIN_CLASS, configFile];
