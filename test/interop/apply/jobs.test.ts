@@ -74,7 +74,7 @@ test.each((process.env.APPLY_SEEDS ?? "1,2").split(",").map(Number))(
         await apply(2 * hosts.length);
         await site.operator("rm -r ensemble; mv outdated ensemble");
         expect(await site.stoppedApply()).toContain(settings.at(-1));
-        await site.follow("maintenance", "Share an ensemble");
+        await site.follow("maintenance", "Share the directory");
       },
       // The staging copy keeps running during the later jobs.
       async "rehearse a restore"() {

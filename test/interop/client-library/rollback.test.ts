@@ -9,7 +9,11 @@ it("a client recovers when Apache's server is restored to a state that has its s
   await using server = await startServerProcess("apache-3.9", {
     systemProperties: { "zookeeper.preAllocSize": "64" },
   });
-  await using zk = await connect(server.address, { sessionTimeoutMs: 4000, backoff: { maxMs: 500 } });
+  await using zk = await connect(server.address, {
+    sessionTimeoutMs: 4000,
+    backoff: { maxMs: 500 },
+    afterRollback: "expire",
+  });
   const copy = join(server.directory, "copy");
   await zk.putJson("/config", "earlier");
   cpSync(server.dataDir, copy, { recursive: true });
