@@ -14,7 +14,8 @@ const read = (count) =>
   Promise.all(Array.from({ length: count }, () => zk.get("/slow").catch(() => failed++)));
 
 for (const path of ["/slow", "/jobs", "/bulk"]) await zk.create(path);
-const hold = await new Lock(zk, "/slow/lock").acquire();
+// By default, a hold ends if its renewals wait behind a backlog as long as the one below.
+const hold = await new Lock(zk, "/slow/lock", { onSuspended: "stop" }).acquire();
 for (let at = 0; at < 3; at++)
   console.log("ephemeral", await codeOf(zk.create(`/jobs/${at}`, { mode: "ephemeral" })));
 
