@@ -22,8 +22,3 @@ export const USES_NODE_INTERNALS: boolean = mayUseInternals(
   process.versions,
   () => process.env.MENAGERIE_PLAIN_STREAMS,
 );
-
-/** The file with the CAs that Node.js trusts beside its own, if there is one. */
-export function extraCaFile(): string | undefined {
-  return process.env.NODE_EXTRA_CA_CERTS || undefined;
-}

@@ -12,7 +12,6 @@ import { openClientTls } from "./client-tls.ts";
 import type { TlsConnectionOptions } from "./dial-options.ts";
 import { withNamedFiles } from "./named-files.ts";
 import { certificatesIn, lacksRoot } from "./runtime-anchors.ts";
-import { extraCas } from "./tls-source.ts";
 
 /** A client's keys and certificates as options of node:https. */
 export interface HttpsIdentity extends Pick<ConnectionOptions, "secureContext" | "checkServerIdentity"> {
@@ -92,9 +91,6 @@ async function withStores(files: HttpsIdentity, options: TlsConnectionOptions): 
   const trusted = { ...identity, ca, allowPartialTrustChain: true };
   const secureContext = createSecureContext({ ...trusted, ca: files.ca });
   secureContext.context.addCACert(ca);
-  // Node.js 20 drops these CAs from a context that is extended.
-  const extra = files.ca === undefined && (await extraCas());
-  if (extra) secureContext.context.addCACert(extra);
   // `ca` stays, because node:https shares connections by it.
   return { ...trusted, secureContext };
 }

@@ -1,6 +1,5 @@
 import { readFile } from "node:fs/promises";
 import { isDeepStrictEqual } from "node:util";
-import { extraCaFile } from "../../base/node-internals.ts";
 import { clearTimeout, performance, setTimeout } from "../../base/real-time.ts";
 import { reasonWithoutPath, shownPath } from "../../base/shown-path.ts";
 import { clockStepDetector } from "../tls/clock-step.ts";
@@ -22,12 +21,6 @@ export function clientTlsOf(options: TlsConnectionOptions): Promise<ClientTls> {
   const source = SOURCES.get(options) ?? new TlsSource(options);
   SOURCES.set(options, source);
   return source.current();
-}
-
-/** The CAs of `NODE_EXTRA_CA_CERTS`. Like Node.js, we go on without a file that cannot be read. */
-export async function extraCas(): Promise<Buffer | undefined> {
-  const file = extraCaFile();
-  return file === undefined ? undefined : readFile(file).catch(() => undefined);
 }
 
 /** Reads a client's TLS files, or calls its function, for each connection, and keeps the last good contents. */
