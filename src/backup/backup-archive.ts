@@ -82,18 +82,17 @@ export class BackupArchive {
     );
   }
 
-  /**
-   * The first line of a key file is the same for everybody, so it must not encrypt a new location. An existing location
-   * only gets a warning, because its backups would otherwise end. @throws BackupRejectedError
-   */
-  passwordWarnings(catalog: Catalog): string[] {
+  /** The first line of a key file is the same for everybody, so it must not encrypt a backup. @throws BackupRejectedError */
+  passwordWarnings(): string[] {
     const line = this.#password?.firstOfSeveral;
     if (line === undefined) return [];
     const problem = "Only the first line of the password file is the password";
-    if (!line.isHeader) return [`${problem}. If that line is the secret, remove the others`];
-    const text = `${problem}, and it looks like a header or comment that anybody can guess. Use a file with one random line`;
-    if (catalog.length === 0) throw new BackupRejectedError("password", text);
-    return [`${text}, and a new location`];
+    const otherwise = "If that line is the secret, remove the others";
+    if (!line.isHeader) return [`${problem}. ${otherwise}`];
+    throw new BackupRejectedError(
+      "password",
+      `${problem}, and it looks like a header or comment that anybody can guess. Use a file with one random line, and a new location. ${otherwise}`,
+    );
   }
 
   /** Returns the parts that lead to `last`, beginning with their full backup. @throws BackupRejectedError */

@@ -49,8 +49,8 @@ export async function takeBackup(
   rng: Rng,
   policy: BackupPolicy = {},
 ): Promise<BackupResult> {
+  const warnings = archive.passwordWarnings();
   const catalog = await archive.catalog();
-  const warnings = archive.passwordWarnings(catalog);
   const now = await source.checkpoint();
   const branches = branchesOf(catalog);
   const runIn = (branch: Pick<Branch, "id" | "catalog">): BackupRun =>

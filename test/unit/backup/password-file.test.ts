@@ -30,10 +30,10 @@ test.each(["-----BEGIN PRIVATE KEY-----", "# The backups", "{", "[default]"])(
     expect(location().warningsWith(`${header}\r\ns3cr3t\r\n`)).rejects.toMatchObject({ kind: "password" }),
 );
 
-test("such a file still opens and extends an existing location, with a warning", async () => {
+test("such a file still opens an existing location, but adds no backup to it", async () => {
   const { open, warningsWith } = location();
   expect(await warningsWith("{\n \n")).toEqual([]);
-  expect(await warningsWith("{\ns3cr3t\n}")).toEqual(WARNING);
+  await expect(warningsWith("{\ns3cr3t\n}")).rejects.toMatchObject({ kind: "password" });
   expect((await restoreBackup(await open("{\ns3cr3t\n}"))).position.zxid).toBeGreaterThan(0);
 });
 

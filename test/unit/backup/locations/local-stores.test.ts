@@ -40,7 +40,7 @@ test("an indented second line of a password file causes a warning", async () => 
   expect(
     (
       await openArchive({ location: "/b", passwordFile: "/password" }, { disk, rng: createPrng(1) })
-    ).passwordWarnings([]),
+    ).passwordWarnings(),
   ).toHaveLength(1);
 });
 
