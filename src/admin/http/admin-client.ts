@@ -90,12 +90,16 @@ export function streamCommand(
   return send(url, { ...pem, headers, agent: false, timeout: CONNECT_TIMEOUT_MS }, body);
 }
 
+/** Whether a request to this URL is hidden from the network. */
+export function isPrivate(url: URL): boolean {
+  return url.protocol === "https:" || isLoopback(url.hostname.replace(/^\[|\]$/g, ""));
+}
+
 function identityAt(
   url: URL,
   { saslAuthorization, ...identity }: Partial<AdminIdentity>,
 ): Partial<AdminIdentity> {
-  const isPrivate = url.protocol === "https:" || isLoopback(url.hostname.replace(/^\[|\]$/g, ""));
-  return saslAuthorization !== undefined && isPrivate
+  return saslAuthorization !== undefined && isPrivate(url)
     ? { ...identity, authorization: saslAuthorization }
     : identity;
 }

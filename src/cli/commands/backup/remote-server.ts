@@ -1,6 +1,7 @@
 import {
   type AdminIdentity,
   fetchCommand,
+  isPrivate,
   type StreamedResponse,
   streamCommand,
 } from "../../../admin/http/admin-client.ts";
@@ -87,6 +88,11 @@ export class RemoteServer implements Source {
     // The password must not travel over plain HTTP if the operator chose HTTPS.
     if (!url?.startsWith(this.#url.protocol)) throw this.#rejected(`is not the leader: ${advice}`);
     const leader = new RemoteServer(new URL(url), this.#identity);
+    // The operator may have reached this server through a tunnel, and any server can give the public answers below.
+    if (this.#identity.authorization?.startsWith("Basic ") && !isPrivate(leader.#url))
+      throw this.#rejected(
+        `is not the leader, and your password does not follow its referral to ${leader.name} without TLS: ${advice}`,
+      );
     // Behind a tunnel, the leader's address can lead to any server, which must not get the password.
     const isExpected = await leader.#leads(leaderId, members).catch((error: Error) => {
       const cause = error.cause as NodeJS.ErrnoException | undefined;

@@ -133,6 +133,29 @@ test.each<[string, Record<string, Answer>]>([
   expect(new Set(logins)).toEqual(new Set([undefined]));
 });
 
+test.each([
+  ["Basic eDp5", "0.0.0.0", false],
+  ["Basic eDp5", "127.0.0.1", true],
+  ["ip", "0.0.0.0", true],
+])("with the login %s, a referral over plain HTTP to %s is followed: %s", async (login, host, isFollowed) => {
+  const logins: unknown[] = [];
+  const { name } = await serverWith({ ...leading({ server_id: 0 }), backup: {} }, "", logins);
+  // The wildcard address leads to the same server, but does not count as loopback.
+  const members = [{ server_id: 0, admin_url: `${name.replace("127.0.0.1", host)}/commands` }];
+  const follower = await serverWith(
+    { leader: { json: { is_leader: false, leader_id: 0 } }, members: { json: { members } } },
+    login,
+  );
+  const refusal = await follower.leader().then(
+    () => "",
+    (error: Error) => error.message,
+  );
+  expect([/without TLS: add .* to --admin/.test(refusal), logins.includes(login)]).toEqual([
+    !isFollowed,
+    isFollowed,
+  ]);
+});
+
 const BACKUP_ANSWERS: Record<string, Answer> = {
   intact: {},
   damaged: { checkpoint: { damage: "A gap." } },
