@@ -1,4 +1,5 @@
 import type { Database } from "../core/tree/database.ts";
+import type { Int64 } from "../protocol/int64.ts";
 import { type Zxid, zxidText } from "../protocol/zxid.ts";
 
 /** Listing more top-level znodes than this would delay the clients of a server. */
@@ -55,10 +56,15 @@ export function checkpointOf(database: Database, timeMs: number): Checkpoint {
     timeMs,
     znodes: tree.nodeCount,
     sessions: database.sessions.size,
-    digest: tree.digests.isEnabled ? BigInt.asUintN(64, tree.treeDigest().toBigInt()).toString(16) : null,
+    digest: tree.digests.isEnabled ? digestText(tree.treeDigest()) : null,
     oldest: creations.sort((a, b) => a.czxid - b.czxid)[0] ?? null,
     snapshotBytes: database.snapshotBytes,
   };
+}
+
+/** The digest of a tree, as a checkpoint has it. */
+export function digestText(digest: Int64): string {
+  return BigInt.asUintN(64, digest.toBigInt()).toString(16);
 }
 
 /** The creations of the top-level znodes that clients have made. */
@@ -71,13 +77,11 @@ function topCreations({ tree }: Database): Creation[] {
     .filter(({ czxid }) => czxid > 0);
 }
 
-/** Whether both trees have top-level znodes, but none that stems from the same create. */
-export function areUnrelated(one: Database, other: Database): boolean {
-  const [own, others] = [one, other].map((each) =>
-    topCreations(each).map(({ czxid, ctime }) => `${czxid} ${ctime}`),
-  );
-  const known = new Set(own);
-  return known.size > 0 && others!.length > 0 && !others!.some((creation) => known.has(creation));
+/** Whether `current` has top-level znodes, and none of them stems from the same create as one in `backup`. */
+export function isUnrelated(current: Database, backup: Database): boolean {
+  const keyOf = ({ czxid, ctime }: Creation): string => `${czxid} ${ctime}`;
+  const own = new Set(topCreations(current).map(keyOf));
+  return own.size > 0 && !topCreations(backup).some((creation) => own.has(keyOf(creation)));
 }
 
 /** Describes how restored data differs from a checkpoint, or returns undefined if it does not. */

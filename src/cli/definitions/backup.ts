@@ -131,6 +131,10 @@ const restore = backupCommand("restore", {
       syntax: "--allow-partial",
       description: "restore a backup even if its source was damaged, and exit with 3",
     },
+    {
+      syntax: "--allow-unrelated",
+      description: "replace an ensemble's znodes even if nothing shows that the backup is of that ensemble",
+    },
     KEEP_SESSIONS_FLAG,
     {
       syntax: "--end-sessions",

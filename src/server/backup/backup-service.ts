@@ -82,8 +82,13 @@ export class BackupService implements Backups {
       this.#requireRestorable();
       const claim = (ports.workingMemory ?? UNLIMITED_MEMORY).claim("restore");
       const { database, bytes, warnings } = await this.#receive(stream, claim).finally(() => claim.release());
-      if (!keepsSessions) database.endSessions();
       const snapshotZxid = database.lastProcessedZxid;
+      if (!keepsSessions) {
+        const { checkpointOf } = await import("../../backup/checkpoint.ts");
+        const { endRestoredSessions } = await import("../../backup/end-sessions.ts");
+        const current = checkpointOf(this.#context.machine().database, 0);
+        endRestoredSessions(database, current, { position: { zxid: snapshotZxid }, zxidMax: snapshotZxid });
+      }
       await this.#requireSpace(bytes);
       const { keepRules } = await import("../../backup/keep-rules.ts");
       (await import("./server-source.ts")).noteRestored(database);

@@ -137,7 +137,7 @@ describe("menagerie backup and restore", () => {
     expect(await run("backup", { allowPartial: true })).toMatch(/^exit 3.*PARTIAL/s);
     const intact = `127.0.0.1:${(await serverWith()).server.adminPort}`;
     expect(await run("backup", { admin: `${admin},${intact}` })).toMatch(/^exit 0.*is damaged.*Checked/s);
-    expect(await run("restore", { yes: true })).toMatch(/^exit 0.*create \/a/s);
+    expect(await run("restore", { yes: true, allowUnrelated: true })).toMatch(/^exit 0.*create \/a/s);
     expect(await run("backup")).toMatch(/^exit 0/);
   });
 

@@ -62,11 +62,43 @@ test("a restore into a new server skips the epochs that the lost one may have ha
 });
 
 test.each([
+  ["", 1001],
+  ["?keep_sessions=true", 0],
+])("the admin command restore%s continues in epoch %i on a new server", async (query, epoch) => {
+  const { disk, snapshot } = await backedUp();
+  const { restore, client } = await startWithAdmin({ ...ENTRIES, dataDir: "/new" }, { disk });
+  await restore(snapshot, query);
+  expect(epochOf((await (await client()).create("/b")).stat.czxid)).toBe(epoch);
+});
+
+test.each([
   ["", ["container", "ttl"]],
   ["?keep_sessions=true", ["container", "lock", "ttl"]],
 ])("the admin command restore%s leaves %j", async (query, names) => {
   const { restore, snapshot, client, command } = await backedUp();
   await restore(snapshot, query);
-  expect(await namesOf(await client())).toEqual(names);
+  const zk = await client();
+  expect(await namesOf(zk)).toEqual(names);
+  expect(epochOf((await zk.create("/b")).stat.czxid)).toBe(0);
   expect((await command("monitor")).digest_mismatches_count).toBe(0);
+});
+
+test("a restore into a running server knows its own backup by the last txn, once the first ones are purged", async () => {
+  const disk = newDisk();
+  const first = await startWithAdmin({}, { disk });
+  await (await first.client()).create("/a");
+  await first.snapshot();
+  await first.server.close();
+  // A start begins a new log.
+  const { server, client } = await startWithAdmin({}, { disk });
+  await disk.remove("/data/version-2/log.1");
+  await disk.remove("/data/version-2/snapshot.0");
+  const zk = await client();
+  const run = commandsOf(disk, `127.0.0.1:${server.adminPort}`);
+  await zk.set("/a", "saved");
+  // A backup of the files does not record the running server's tree.
+  expect(await run("backup", { dataDir: "/data" })).toMatch(/^exit 0/);
+  await zk.delete("/a");
+  await zk.create("/a");
+  expect(await run("restore", { yes: true })).toMatch(/^exit 0.*change \/a/s);
 });

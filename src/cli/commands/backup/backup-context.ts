@@ -17,6 +17,7 @@ export interface BackupFlags extends ArchiveSettings, AdminFlags {
   readonly keep?: number;
   readonly forcePrune?: boolean;
   readonly allowPartial?: boolean;
+  readonly allowUnrelated?: boolean;
   readonly branch?: string;
   readonly at?: string;
   readonly keepSessions?: boolean;

@@ -92,7 +92,7 @@ export default {
   },
   restore: {
     ...locationCases("restore", restored),
-    line: async (t) => `restore ${await backedUp(t)} --dry-run`,
+    line: async (t) => `restore ${await backedUp(t)} --dry-run --allow-unrelated`,
     async "--branch"(t) {
       const restore = `restore ${await backedUp(t)} ${restored(t)}`;
       expect((await t.run(`${restore} --branch zk9`)).err).toContain("has no branch zk9");
@@ -111,6 +111,14 @@ export default {
       await t.run(`${backup} --allow-partial`);
       expect((await t.run(`restore ${backups} ${restored(t)} --allow-partial`)).code).toBe(3);
       expect(await restoredNames(t)).toContain("n6, zookeeper");
+    },
+    async "--allow-unrelated"(t) {
+      await t.useOwnServer();
+      await t.zk.create("/own");
+      const line = `restore ${await backedUp(t)} --yes`;
+      expect(await t.run(line)).toMatchObject({ code: 1, err: expect.stringContaining("--allow-unrelated") });
+      expect(await t.ok("ls /")).toContain("own");
+      expect(await t.ok(`${line} --allow-unrelated`)).toContain("delete /own");
     },
     async "--keep-sessions"(t) {
       await t.useOwnServer();

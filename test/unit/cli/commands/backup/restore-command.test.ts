@@ -1,5 +1,4 @@
 import { afterEach, expect, onTestFinished, test, vi } from "vitest";
-import { BackupRejectedError } from "../../../../../src/backup/backup-rejected-error.ts";
 import { checkpointOf } from "../../../../../src/backup/checkpoint.ts";
 import { decodeSnapshot, encodeSnapshot } from "../../../../../src/backup/snapshot-stream.ts";
 import { RemoteServer } from "../../../../../src/cli/commands/backup/remote-server.ts";
@@ -70,7 +69,8 @@ test.each([
   async (epoch, keepSessions, expected) => {
     const { run } = await backupOf([A]);
     const uploads = serve(epoch, [A]);
-    expect(await run("restore", { yes: true, keepSessions })).toMatch(/^exit 0.*A warning\.\nRestored\./s);
+    const flags = { yes: true, allowUnrelated: true, keepSessions };
+    expect(await run("restore", flags)).toMatch(/^exit 0.*A warning\.\nRestored\./s);
     expect(uploads).toEqual([makeZxid(expected, 1)]);
   },
 );
@@ -106,23 +106,18 @@ test.each([20, 21])(
 );
 
 test.each([
-  [1, [A, createBody("/b")], false],
-  [2, [A], true],
-  [2, [], false],
-])("a preview against epoch %i with %j warns of another ensemble: %s", async (epoch, bodies, warns) => {
-  const { run } = await backupOf([A]);
-  serve(epoch, bodies);
-  expect((await run("restore", { dryRun: true })).includes("another ensemble")).toBe(warns);
-});
-
-test("a preview suspects no other ensemble if the log has created the backup's deleted znodes", async () => {
-  const { run } = await backupOf([A]);
-  serve(1, [A, deleteBody("/a"), A]);
-  expect(await run("restore", { dryRun: true })).not.toContain("another ensemble");
-  vi.spyOn(RemoteServer.prototype, "txns").mockImplementation(() => {
-    throw new BackupRejectedError("log-gone", "purged");
-  });
-  expect(await run("restore", { dryRun: true })).toContain("have been deleted since, or");
+  ["has gained a znode", [A], 1, [A, createBody("/b")], true],
+  ["has deleted all its znodes", [A], 1, [A, deleteBody("/a")], true],
+  ["has created its znodes again", [A], 1, [A, deleteBody("/a"), A], true],
+  ["is new", [A], 2, [], true],
+  ["has znodes of its own", [A], 2, [A], false],
+  ["has znodes, unlike the backup", [], 1, [A], false],
+])("a restore into an ensemble that %s", async (_, saved, epoch, bodies, isAccepted) => {
+  const { run } = await backupOf(saved);
+  const uploads = serve(epoch, bodies);
+  for (const flags of [{ dryRun: true }, { yes: true }])
+    expect(await run("restore", flags)).toMatch(isAccepted ? /^exit 0/ : /^exit 1.*--allow-unrelated/s);
+  expect(uploads).toHaveLength(Number(isAccepted));
 });
 
 test("a time is printed as an instant, and one that occurs twice needs an offset unless nothing changes", async () => {
