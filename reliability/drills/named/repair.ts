@@ -20,6 +20,9 @@ async function logToolkit(op: Operator, ...args: string[]): Promise<void> {
   else await op.programs.mustRun("toolkit", "zkTxnLogToolkit", ...args);
 }
 
+/** A copy of Apache's files keeps the sessions. Those that `recover` ends on purpose would count as lost. */
+const KEEP_SESSIONS = "--keep-sessions";
+
 export const DRILLS: readonly Drill[] = [
   {
     name: "damaged-log",
@@ -61,7 +64,7 @@ export const DRILLS: readonly Drill[] = [
       await op.awaitSessions();
       op.stepIn("the service");
       await op.stop();
-      await keepHistoryOf(op, 1);
+      await keepHistoryOf(op, 1, KEEP_SESSIONS);
       await op.start();
     },
   },
@@ -83,7 +86,7 @@ export const DRILLS: readonly Drill[] = [
           (name) => /^dropped\.[^.]+/.exec(name) ?? [],
         );
         must(setAside.length > 0, "setting txns aside");
-        await keepHistoryOf(op, 1, "--from", setAside.sort()[0]!);
+        await keepHistoryOf(op, 1, KEEP_SESSIONS, "--from", setAside.sort()[0]!);
       }
       await op.start();
       const served = await op.withClient(1, (client) => client.children("/"));
@@ -102,7 +105,7 @@ export const DRILLS: readonly Drill[] = [
       await op.stop(3);
       for (const server of op.servers(1, 2)) server.isMember = false;
       if (op.isApache) op.listServers(3, []);
-      else await keepHistoryOf(op, 3, "--force-new-cluster");
+      else await keepHistoryOf(op, 3, KEEP_SESSIONS, "--force-new-cluster");
       await op.start(3);
     },
   },
@@ -116,7 +119,7 @@ export const DRILLS: readonly Drill[] = [
       op.stepIn("the service");
       for (const server of op.members) server.empty();
       op.server(1).replaceFiles(copy);
-      await keepHistoryOf(op, 1);
+      await keepHistoryOf(op, 1, KEEP_SESSIONS);
       await op.start();
     },
   },
@@ -155,7 +158,7 @@ export const DRILLS: readonly Drill[] = [
       damage(log, "last");
       op.stepIn("the service");
       if (op.isApache) renameSync(`${log}.chopped${lastIntact}`, log);
-      else await keepHistoryOf(op, 1);
+      else await keepHistoryOf(op, 1, KEEP_SESSIONS);
       await op.start();
     },
   },

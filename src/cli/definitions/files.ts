@@ -173,6 +173,10 @@ const recover = defineCommand<WithDataDir<RecoverCommandOptions>>({
       syntax: "--force-new-cluster",
       description: "with --keep, make that member the only one in its configuration",
     },
+    {
+      syntax: "--keep-sessions",
+      description: "with --keep, keep the sessions even if writes may be lost; stop their clients first",
+    },
     DATA_DIR,
     DATA_LOG_DIR_FLAG,
     DRY_RUN_FLAG,

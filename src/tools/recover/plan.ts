@@ -34,6 +34,7 @@ export interface KeepOptions {
   readonly from?: string | undefined;
   readonly without?: readonly number[] | undefined;
   readonly forceNewCluster?: boolean | undefined;
+  readonly keepSessions?: boolean | undefined;
   readonly dataLogDir?: string | undefined;
 }
 
@@ -63,7 +64,16 @@ export function planKeep(
   if (forceNewCluster && (kept.config === undefined || ownVoterLine(kept.config) === undefined))
     throw new ToolkitError(`--force-new-cluster needs the zoo.cfg of server ${keep}, with its server line.`);
   const lastZxid = database.lastProcessedZxid;
-  makeSeed(database, [...members, report]);
+  const losses = [...new Set([...members, report])].map((holder) => lossOf(report, holder));
+  const committed = Math.max(...members.map(({ committedZxid }) => committedZxid)) as Zxid;
+  const isLossless =
+    !losses.some((loss) => isLoss(loss) || loss.isUncertain) &&
+    committed <= lastZxid &&
+    showsAllWrites(report, members);
+  const sessionCount = database.sessions.size;
+  // A lost txn may have released a lock, or taken one. Only the end of its session tells a client.
+  makeSeed(database, [...members, report], !isLossless && !options.keepSessions);
+  const endedCount = sessionCount - database.sessions.size;
   const isRepeated = database.lastProcessedZxid === lastZxid;
   if (
     kept.config === undefined &&
@@ -76,7 +86,6 @@ export function planKeep(
         "where its logs are.",
     );
   }
-  const committed = Math.max(...members.map(({ committedZxid }) => committedZxid)) as Zxid;
   const others = local.filter((member) => member !== kept);
   const elsewhere = [...members.map(({ id }) => id), ...missing].filter(
     (id) => !local.some((member) => member.id === id),
@@ -84,7 +93,7 @@ export function planKeep(
   const lines = [
     ...lossLines(
       from === undefined ? `Keeping server ${keep}` : `Returning to ${from} of server ${keep}`,
-      [...new Set([...members, report])].map((holder) => lossOf(report, holder)),
+      losses,
     ),
     ...(committed > lastZxid
       ? [
@@ -98,6 +107,9 @@ export function planKeep(
       : []),
     "",
     `Server ${keep} continues with ${database.tree.nodeCount} znodes at ${zxidText(database.lastProcessedZxid)}.`,
+    ...(endedCount > 0
+      ? [`Writes may be lost, so the sessions (${endedCount}) end, and their ephemeral znodes are deleted.`]
+      : []),
     ...others.map(
       ({ id }) => `Server ${id} ${forceNewCluster ? "is discarded" : "gets a copy of that data"}.`,
     ),
@@ -117,6 +129,17 @@ export function planKeep(
   if (elsewhere.length > 0)
     lines.push(`Afterwards, run --seed on ${servers(elsewhere)} before you start any server.`);
   return { lines, seed: { database, members: [kept, ...others] }, discarded: [] };
+}
+
+/**
+ * Whether the reports contain every acknowledged write. That needs the intact files of all members, or of a standalone
+ * server that is about to get its first peers. The files of a single server alone may be an outdated copy.
+ */
+function showsAllWrites(kept: MemberReport, members: readonly MemberReport[]): boolean {
+  const isIntact = ({ tree, damage, notes }: MemberReport): boolean =>
+    tree !== null && damage.length === 0 && notes.length === 0;
+  if (!isIntact(kept) || (kept.serverIds?.length ?? 0) < 2) return false;
+  return kept.highestEpoch === 0 || (missingIds(members).length === 0 && members.every(isIntact));
 }
 
 /** Plans to give the local members the tree that was kept on another machine. @throws ToolkitError */

@@ -100,6 +100,7 @@ function validate({
   discard,
   without,
   forceNewCluster,
+  keepSessions,
   json,
   yes,
   dryRun,
@@ -109,6 +110,7 @@ function validate({
   if (acknowledge && (choices > 0 || json || dryRun))
     throw new ToolkitError("--acknowledge cannot be combined with a choice, --json or --dry-run.");
   if (keep === undefined && from !== undefined) throw new ToolkitError("--from needs --keep.");
+  if (keep === undefined && keepSessions) throw new ToolkitError("--keep-sessions needs --keep.");
   if (keep === undefined && (without !== undefined || forceNewCluster))
     throw new ToolkitError("--without and --force-new-cluster need --keep.");
   if (choices === 0 && !acknowledge && (yes || dryRun))

@@ -19,8 +19,9 @@ import type { MemberReport } from "./member-report.ts";
 const EPOCH_MARGIN = 1000;
 
 /** Turns the kept member's tree into a seed. A seed that no server has used stays the same, so a run can be repeated. */
-export function makeSeed(database: Database, members: readonly MemberReport[]): void {
+export function makeSeed(database: Database, members: readonly MemberReport[], endsSessions = false): void {
   if (isSeed(database) && members.every((member) => isCoveredBy(database, member))) return;
+  if (endsSessions) database.endSessions();
   const epoch = Math.max(...members.map(({ highestEpoch }) => highestEpoch)) + EPOCH_MARGIN;
   if (epoch >= EPOCH_MAX)
     throw new ToolkitError(`No epoch is left above ${epoch - EPOCH_MARGIN}. Check the members' epoch files.`);

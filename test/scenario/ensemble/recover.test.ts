@@ -312,3 +312,21 @@ it("keeps the readable data of a damaged standalone server with a separate log d
   await server.start();
   await expectServed([server], names);
 });
+
+it("keeps the sessions when a standalone server gets peers, and ends them when a copy of it returns", async () => {
+  const server = new ServerProcess("menagerie", { program: program() }, await freePort());
+  onTestFinished(() => server.dispose());
+  await server.start();
+  const zk = await connect(server.address, { sessionTimeoutMs: 30_000 });
+  await zk.create("/lock", { mode: "ephemeral" });
+  await zk.close({ session: "keep" });
+  await server.kill();
+  const peers = [0, 1, 2].map((id) => `server.${id}=127.0.0.1:${2888 + id}:${3888 + id}\n`).join("");
+  const grown = checkout.write("grown.cfg", `dataDir=${server.dataDir}\ninitLimit=5\nsyncLimit=2\n${peers}`);
+  writeFileSync(join(server.dataDir, "myid"), "0");
+  const ending = /sessions \(\d+\) end/;
+  expect(await recover(grown, "--keep", "0", "--without", "1,2", "--dry-run")).not.toMatch(ending);
+  expect(await recover(server.configFile, "--keep", "0", "--yes")).toMatch(ending);
+  await server.start();
+  await expectServed([server], []);
+});

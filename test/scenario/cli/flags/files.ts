@@ -1,5 +1,6 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { expect } from "vitest";
+import { OpCode } from "../../../../src/protocol/opcode.ts";
 import type { Zxid } from "../../../../src/protocol/zxid.ts";
 import { openDataDirectory } from "../../../../src/storage/directory/data-directory.ts";
 import { truncateLog } from "../../../../src/storage/log/log-truncate.ts";
@@ -112,6 +113,13 @@ export default {
       const { fixture, cfg } = member(t);
       await t.ok(`recover ${cfg} --discard 1 --yes`);
       expect(snapshotsOf(fixture)).toEqual([]);
+    },
+    async "--keep-sessions"(t) {
+      const { fixture, cfg } = member(t);
+      fixture.log({ type: OpCode.createSession, timeOut: 4000 }).epochs(1);
+      const line = `recover ${cfg} ${KEEP} --dry-run`;
+      expect(await t.ok(line)).toContain("sessions (1) end");
+      expect(await t.ok(`${line} --keep-sessions`)).not.toContain("sessions (1) end");
     },
     async "--force-new-cluster"(t) {
       const { cfg } = member(t);

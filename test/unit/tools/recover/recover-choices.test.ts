@@ -166,6 +166,50 @@ test("the zxid of a seed depends on its sessions, but not on their order", () =>
   expect(zxidWith(1, 2)).not.toBe(zxidWith(1, 3));
 });
 
+describe("the sessions of the kept member", () => {
+  const member = (id: number, fields: object = {}, zxids = [1]) =>
+    report(id, zxids, { serverIds: [1, 2, 3], ...fields });
+  const [one, two, three] = [member(1), member(2), member(3)];
+  const standalone = member(1, { highestEpoch: 0 });
+  function keep(members: MemberReport[], options: object = {}) {
+    const database = newDatabase();
+    database.applyTxn(logged(1, { type: OpCode.createSession, timeOut: 4000 }, session(1)), NO_CHANGE_SINK);
+    const { lines } = planKeep(inputOf(...members), database, { keep: 1, without: [2, 3], ...options });
+    return { database, isAnnounced: lines.join().includes("sessions (1) end") };
+  }
+
+  test.each<[string, MemberReport[]]>([
+    ["another member has a later txn", [one, two, member(3, {}, [1, 2])]],
+    ["a later txn was committed", [one, two, member(3, { committedZxid: 2 })]],
+    ["txns cannot be compared", [report(1, [4], { serverIds: [1, 2, 3] }, 3), two, three]],
+    ["a member is missing", [one, two]],
+    ["a member is empty", [one, two, member(3, { tree: null }, [])]],
+    ["a member is damaged", [one, two, member(3, { damage: ["a gap"] })]],
+    ["a member lacks its log", [one, two, member(3, { notes: ["There is no log."] })]],
+    ["the members are unknown", [report(1, [1])]],
+    ["a single server may have an old copy", [member(1, { highestEpoch: 0, serverIds: [1] })]],
+    ["a damaged standalone server gets peers", [{ ...standalone, damage: ["a gap"] }]],
+  ])("end if %s, unless the operator keeps them", (_, members) => {
+    expect(keep(members)).toMatchObject({ database: { sessions: { size: 0 } }, isAnnounced: true });
+    expect(keep(members, { keepSessions: true }).database.sessions.size).toBe(1);
+  });
+
+  test.each<[string, MemberReport[]]>([
+    ["it has the txns of all members", [one, two, three]],
+    ["a standalone server gets peers", [standalone]],
+  ])("stay if %s, also when the run is repeated", (_, members) => {
+    const { database, isAnnounced } = keep(members);
+    const zxid = database.lastProcessedZxid;
+    const seeded = report(1, [], { serverIds: [1, 2, 3], highestEpoch: epochOf(zxid) }, zxid);
+    planKeep(inputOf(seeded, ...members.slice(1)), database, {
+      keep: 1,
+      without: [2, 3],
+      dataLogDir: "/log",
+    });
+    expect([database.sessions.size, database.lastProcessedZxid, isAnnounced]).toEqual([1, zxid, false]);
+  });
+});
+
 test("a file of reports is rejected if any range of any member is incomplete", () => {
   const good = report(1, [1, 3]);
   const bad = { ...good, txns: [good.txns[0]!, { ...good.txns[1]!, fingerprints: "" }] };
