@@ -113,7 +113,7 @@ describe("a server from init", () => {
   afterAll(removeServer);
 
   test("is installed by the host script, and keeps its configuration private", async () => {
-    await menagerie("current", `init guest && ${INSTALL}`);
+    await menagerie("current", `init guest --backup-to /var/backups/zookeeper && ${INSTALL}`);
     await verifyAndWrite(asAdmin());
     await eventually("systemd shows that it serves", async () =>
       /^Serving/.test(await property("StatusText")),

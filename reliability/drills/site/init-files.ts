@@ -26,7 +26,9 @@ export class InitFiles {
 
   /** Issues the certificates of these servers, and configures them. */
   add(servers: readonly DrillServer[]): void {
-    const options = existsSync(this.#directory) ? ["--add"] : [];
+    const options = existsSync(this.#directory)
+      ? ["--add"]
+      : ["--backup-to", join(this.#directory, "backups")];
     const args = ["init", ...servers.map(({ host }) => host), "--dir", this.#directory, ...options];
     execFileSync(process.execPath, [join(REPOSITORY, "dist/bin/menagerie.js"), ...args]);
     for (const server of servers) this.configure(server);

@@ -39,7 +39,7 @@ export const init = defineCommand<InitFlags>({
     {
       syntax: "--backup-to <location>",
       description:
-        "a directory that all hosts share, or s3://bucket/prefix (default: /var/backups/zookeeper)",
+        "a directory that all hosts share, or s3://bucket/prefix; required unless the hosts are on this machine, or zoo.cfg has backup.to",
       parse: nonEmpty,
     },
     {
@@ -49,7 +49,7 @@ export const init = defineCommand<InitFlags>({
     },
   ],
   examples: [
-    "menagerie init zk1 zk2 zk3",
+    "menagerie init zk1 zk2 zk3 --backup-to /mnt/shared/zookeeper",
     "menagerie init --add zk4",
     "menagerie init localhost --dir ./single",
   ],

@@ -67,7 +67,7 @@ test.each(["3f77f50c", "eede5173"])(
 test("the commands from before apply work, and a folder creates no second ensemble", LONG, async () => {
   const site = await Site.start(...HOSTS);
   await site.operator(
-    `menagerie init zk1; ${installFromFolder("zk1")}; ${installFromFolder("zk1")}; menagerie init --add zk2 zk3`,
+    `menagerie init zk1 --backup-to ${BACKUPS}; ${installFromFolder("zk1")}; ${installFromFolder("zk1")}; menagerie init --add zk2 zk3`,
   );
   expect(await site.starts(["zk1"])).toEqual([1]);
   for (const id of [2, 3])
@@ -100,7 +100,7 @@ test("the commands from before apply work, and a folder creates no second ensemb
 test("folders that no command has rewritten create the ensemble only once", LONG, async () => {
   const site = await Site.start(...HOSTS);
   await site.operator(
-    `menagerie init ${HOSTS.join(" ")}; menagerie init --add zk4; menagerie certs renew zk1 --dir ensemble`,
+    `menagerie init ${HOSTS.join(" ")} --backup-to ${BACKUPS}; menagerie init --add zk4; menagerie certs renew zk1 --dir ensemble`,
   );
   for (const host of HOSTS) await site.operator(installFromFolder(host));
   await site.eventually("menagerie create --sequential /kept --server zk3:2281");
@@ -114,7 +114,9 @@ test("folders that no command has rewritten create the ensemble only once", LONG
 
 test("a majority of the folders serves before the last host is installed", LONG, async () => {
   const site = await Site.start(...HOSTS);
-  await site.operator(`menagerie init ${HOSTS.join(" ")}; ${installFromFolder("zk3")}`);
+  await site.operator(
+    `menagerie init ${HOSTS.join(" ")} --backup-to ${BACKUPS}; ${installFromFolder("zk3")}`,
+  );
   await site.operator(installFromFolder("zk1"));
   await site.eventually("menagerie create --sequential /first");
   await site.operator(installFromFolder("zk2"));

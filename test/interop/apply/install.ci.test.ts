@@ -51,7 +51,7 @@ test("apply works with a RemoteCommand, and survives a hangup under nohup with a
     `mount -t tmpfs own /opt/menagerie/bin; cd /opt/menagerie/bin; chmod 777 /mnt/shared
     printf '%s\\n' '#!/bin/sh' 'cd /mnt/shared; touch begun; until [ -e sent ]; do sleep 0.1; done' >menagerie; chmod 755 menagerie`,
   );
-  const output = await site.operator(`menagerie init zk1 >/dev/null
+  const output = await site.operator(`menagerie init zk1 --backup-to ${BACKUPS} >/dev/null
     printf '%s\\n' 'RemoteCommand false' 'ControlMaster auto' 'ControlPath ~/.ssh/%C' 'ControlPersist 60' >.ssh/config
     on_host() { ssh -o RemoteCommand=none zk1 "$@"; }; on_host true
     setsid nohup menagerie apply --dry-run <<<s3cr3t >out 2>&1 &

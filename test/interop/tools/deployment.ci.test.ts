@@ -220,6 +220,15 @@ test.each(["zookeeper", "menagerie-proxy"])(
 
 test("the unit that init writes passes systemd-analyze", async () => {
   const directory = join(image.root, "ensemble");
-  await runMenagerie(["init", "zk1.example", "--dir", directory, "--data-dir", "/srv/zk"]);
+  await runMenagerie([
+    "init",
+    "zk1.example",
+    "--backup-to",
+    "/var/backups/zookeeper",
+    "--dir",
+    directory,
+    "--data-dir",
+    "/srv/zk",
+  ]);
   expectValidUnit(readFileSync(join(directory, "zk1.example/zookeeper.service"), "utf8"));
 });

@@ -84,7 +84,7 @@ test.each([
 ])("init with the .gitignore %j is refused for its keys: %s", async (text, isRefused) => {
   const dir = directoryWith();
   writeFileSync(`${dir}/.gitignore`, text);
-  const { code, err } = await menagerie(`init zk1.invalid --dir ${dir}`);
+  const { code, err } = await menagerie(`init zk1.invalid --backup-to /backups --dir ${dir}`);
   expect([code, err.includes("private keys")]).toEqual([Number(isRefused), isRefused]);
   expect(existsSync(`${dir}/certs`)).toBe(!isRefused);
 });

@@ -196,7 +196,10 @@ export async function runJobs(seed: number, where: "one" | "every"): Promise<voi
       const lost = currentCas();
       for (const host of site.members) host.hasData = host.isUp = false;
       rmSync(site.path("ensemble"), { recursive: true });
-      await site.menagerie("ensemble", `init ${site.members.map(({ name }) => name).join(" ")}`);
+      await site.menagerie(
+        "ensemble",
+        `init ${site.members.map(({ name }) => name).join(" ")} --backup-to ${BACKUPS}`,
+      );
       await expectStop("ensemble", "--recreate backup", "--replace-cas");
       await quietly("ensemble", "--replace-cas --retire-cas --recreate backup --branch main");
       retired.push(...lost);

@@ -78,7 +78,14 @@ export async function initialise(directory: string, hosts: readonly FakeHost[]):
     writeFileSync(join(directory, name), content);
   }
   if (initialFiles !== undefined) return;
-  await runMenagerie(["init", ...hosts.map(({ name }) => name), "--dir", directory]);
+  await runMenagerie([
+    "init",
+    ...hosts.map(({ name }) => name),
+    "--backup-to",
+    "/var/backups/zookeeper",
+    "--dir",
+    directory,
+  ]);
   initialFiles = readdirSync(directory, { recursive: true, encoding: "utf8" })
     .filter((name) => statSync(join(directory, name)).isFile())
     .map((name) => [name, readFileSync(join(directory, name))]);

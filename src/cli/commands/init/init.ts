@@ -88,6 +88,20 @@ function requireIgnoredKeys(directory: string): void {
     );
 }
 
+/**
+ * Each leader would write to its own disk, so no host would have all backups, and a lost host would take its own with it.
+ * A single host needs a location too, because it can get peers later.
+ */
+function requireBackupLocation({ directory, hosts, backupTo }: EnsemblePlan): void {
+  const isSet = (file: string): boolean =>
+    settingsIn(readIfThere(directory, file), join(directory, file)).has("backup.to");
+  if (backupTo !== null || isLoopback(hosts[0]!.name) || [CONFIG_FILE, extraPath(CONFIG_FILE)].some(isSet))
+    return;
+  throw new CliError(
+    "Nothing was changed, because the backups need a location that outlasts a host. Add --backup-to with a directory that all hosts share, or with s3://bucket/prefix.",
+  );
+}
+
 function create(directory: string, names: readonly string[], flags: InitFlags): string {
   const settings = settingsOf(flags);
   const plan: EnsemblePlan = {
@@ -109,6 +123,7 @@ function create(directory: string, names: readonly string[], flags: InitFlags): 
     );
   }
   requireIgnoredKeys(directory);
+  requireBackupLocation(plan);
   requireNoData(plan, plan.hosts);
   const steps = nextSteps(plan, plan.hosts, false);
   const defaults = initialSettings(plan) + NEW_ENSEMBLE_SETTINGS;

@@ -39,7 +39,7 @@ export function refreshedEnvironment(text: string, plan: EnsemblePlan): string {
 
 /** What to do next with the folders of these hosts. */
 export function nextSteps(plan: EnsemblePlan, hosts: readonly PlannedServer[], isAdded: boolean): string {
-  const { directory, ports, backupTo } = plan;
+  const { directory, ports } = plan;
   const path = (...names: string[]): string => shellWords(join(directory, ...names));
   const isLocal = isLoopback(hosts[0]!.name);
   const block = (title: string, commands: readonly string[]): string =>
@@ -73,11 +73,9 @@ The servers' certificates expire in a year. To renew them: menagerie certs renew
 Keep ${CLIENT_CERTS} and ${QUORUM_CERTS} safe and off the servers: they have the keys of the CAs and the administrator.
 `,
         ]),
-    ...(isLocal || isAdded || backupTo !== null
-      ? []
-      : [
-          "Backups go to /var/backups/zookeeper on the current leader. Mount shared storage there, or use --backup-to.\n",
-        ]),
+    ...(isAdded && !isLocal
+      ? ["All hosts must share the location in backup.to, including the new ones.\n"]
+      : []),
     ...(count % 2 === 0
       ? [`${count} servers survive no more failures than ${count - 1}. Use an odd number.\n`]
       : []),

@@ -17,7 +17,7 @@ const init = (t: FlagWorld, args: string) =>
 const configures =
   (flags: string, text: string): FlagCase =>
   async (t) => {
-    await init(t, `zk1 ${flags}`);
+    await init(t, `zk1 --backup-to /backups ${flags}`);
     expect(readFileSync(`${t.dir}/ensemble/zk1/zoo.cfg`, "utf8")).toContain(text);
   };
 
@@ -31,7 +31,7 @@ export default {
     "--backup-to": configures("--backup-to /mnt/shared", "=/mnt/shared"),
     "--ports": configures("--ports 2001,2002,2003,2004,2005", "=2004"),
     async "--add"(t) {
-      await init(t, "zk1 zk2 zk3");
+      await init(t, "zk1 zk2 zk3 --backup-to /backups");
       await init(t, "zk4 --add");
       expect(existsSync(`${t.dir}/ensemble/zk4/zoo.cfg`)).toBe(true);
     },

@@ -11,6 +11,8 @@ import { runMenagerie } from "../../../../support/cli/run-menagerie.ts";
 import { freePort } from "../../../../support/free-port.ts";
 import { temporaryDirectory } from "../../../../support/servers/test-server.ts";
 
+const SHARE = ["--backup-to", "/mnt/shared"];
+
 function workspace(name = "ensemble") {
   const root = temporaryDirectory("init");
   onTestFinished(() => rmSync(root, { recursive: true }));
@@ -37,7 +39,7 @@ const freePorts = () => Promise.all(Array.from({ length: 5 }, () => freePort()))
 
 test("each host gets its own keys and no CA's, and nobody else may read anything", async () => {
   const { directory, init, paths, read } = workspace();
-  expect((await init("zk1.example", "ZK2.example", "2001:db8::3")).code).toBe(0);
+  expect((await init("zk1.example", "ZK2.example", "2001:db8::3", ...SHARE)).code).toBe(0);
   expect([".", ...paths()].filter((path) => statSync(join(directory, path)).mode & 0o077)).toEqual([]);
   expect(read("zk2.example/README.txt")).toContain("menagerie apply");
   expect(read("zk2.example/myid")).toBe("2\n");
@@ -54,7 +56,7 @@ test("each host gets its own keys and no CA's, and nobody else may read anything
 
 test.each(["zk1.example", "127.0.0.1"])("the first folder of %s has every shared setting", async (host) => {
   const { init, read } = workspace();
-  await init(host);
+  await init(host, ...SHARE);
   const shared = read("zoo.cfg").match(/^\w.*/gm)!;
   expect(shared).toContain("request_throttler.shutdownTimeout=30000");
   expect(shared).toContain("enforceQuota=true");
@@ -71,7 +73,7 @@ test.each([
 ])("%s changes nothing while the shell has the admin.env of another ensemble", async (line) => {
   const [production, staging] = [workspace(), workspace("staging")];
   await production.init("127.0.0.1", "--ports", String(await freePorts()));
-  await staging.init("staging.example");
+  await staging.init("staging.example", ...SHARE);
   const before = production.contents();
   const { code, err } = await runMenagerie([...line.split(" "), "--dir", production.directory], {
     variables: variablesIn(staging.read("admin.env")),
@@ -82,7 +84,7 @@ test.each([
 
 test("a directory can be changed with its own admin.env, a copy's, or a client's certificate", async () => {
   const { directory, init, read } = workspace();
-  await init("zk1.example");
+  await init("zk1.example", ...SHARE);
   const own = variablesIn(read("admin.env"));
   const shells = {
     proxied: { ...own, MENAGERIE_SERVER: "proxy.example:2281" },
@@ -95,7 +97,7 @@ test("a directory can be changed with its own admin.env, a copy's, or a client's
 
 test("the unit waits for a long shutdown", async () => {
   const { directory, init, read } = workspace();
-  await init("zk1.example");
+  await init("zk1.example", ...SHARE);
   writeFileSync(join(directory, "files/zoo.cfg"), "request_throttler.shutdownTimeout=100000\n");
   await init("--add", "zk2.example");
   expect(read("zk1.example/zookeeper.service")).not.toContain("TimeoutStopSec");
@@ -118,7 +120,7 @@ test("nothing is overwritten, and an added host gets the next id and the saved s
   const { directory, init, contents, read } = workspace();
   await init("a.example", "b.example", "c.example", "--data-dir", "/srv/zk", "--backup-to", "s3://bucket/zk");
   const before = contents();
-  expect(await init("d.example")).toMatchObject({ code: 1, err: expect.stringContaining("--add") });
+  expect(await init("d.example", ...SHARE)).toMatchObject({ code: 1, err: expect.stringContaining("--add") });
   expect((await init("--add", "d.example", "b.example")).err).toContain(
     "b.example is in the ensemble already",
   );
@@ -157,9 +159,17 @@ test("flags override a checkout's settings, and are rejected if the private ones
   expect(/production|9000/.test(read("stg1/zoo.cfg"))).toBe(false);
 });
 
+test.each(["zoo.cfg", "files/zoo.cfg"])("a location in %s takes the place of --backup-to", async (name) => {
+  const { directory, init, read } = workspace();
+  mkdirSync(join(directory, "files"), { recursive: true });
+  writeFileSync(join(directory, name), "backup.to=/share\n");
+  await init("zk1.example");
+  expect(read("zk1.example/zoo.cfg")).toContain("\nbackup.to=/share\n");
+});
+
 test("the last id is 254", async () => {
   const { directory, init, read } = workspace();
-  await init("a.example");
+  await init("a.example", ...SHARE);
   writeFileSync(join(directory, "quorum-certs/server-ids/253"), "b.example\n");
   await init("--add", "c.example");
   expect(read("c.example/myid")).toBe("254\n");
@@ -204,6 +214,8 @@ test.each([
   [["zk1", "--data-dir", "data"], "absolute"],
   [["zk1", "--data-dir", "/"], "absolute"],
   [["zk1", "--backup-to", "/a; rm b"], "absolute"],
+  [["zk1", "zk2", "zk3"], "Add --backup-to"],
+  [["zk1"], "Add --backup-to"],
   [["zk1", "--add"], "no ensemble"],
 ])("%j is rejected before anything is written", async (args, problem) => {
   const { directory, init } = workspace();

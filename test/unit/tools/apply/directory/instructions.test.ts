@@ -16,11 +16,8 @@ test("admin.env follows a directory with a space in its name", () => {
   expect(adminEnvironment(plan)).toContain("[::1]:2281");
 });
 
-test("the advice counts all members, and mentions backups only without a location", () => {
-  expect(nextSteps(planWith(), HOSTS.slice(1), true)).not.toContain("odd number");
-  expect(
-    [null, "/share"].map((backupTo) =>
-      nextSteps(planWith({}, { backupTo }), HOSTS, false).includes("Backups go"),
-    ),
-  ).toEqual([true, false]);
+test("the advice counts all members, and reminds of the shared backups for added hosts", () => {
+  const advice = nextSteps(planWith(), HOSTS.slice(1), true);
+  expect(advice).not.toContain("odd number");
+  expect(advice).toContain("backup.to");
 });

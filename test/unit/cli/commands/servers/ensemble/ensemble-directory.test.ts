@@ -19,7 +19,9 @@ async function ensemble(line: string, files: Record<string, string> = {}) {
 
 describe("init", () => {
   test("keeps earlier additions pending, and copies extra files byte for byte", async () => {
-    const { dir, run, read } = await ensemble("a.invalid", { "files/keytab": "\x05\xff\x80" });
+    const { dir, run, read } = await ensemble("a.invalid --backup-to /backups", {
+      "files/keytab": "\x05\xff\x80",
+    });
     await run("init --add b.invalid");
     await run("init --add c.invalid");
     expect(read("admin.env")).toContain("c.invalid");
@@ -30,7 +32,7 @@ describe("init", () => {
   });
 
   test("gives a returning host a new id and new keys, and deletes nothing without both CAs", async () => {
-    const { dir, run, read, dropSecond } = await ensemble("a.invalid");
+    const { dir, run, read, dropSecond } = await ensemble("a.invalid --backup-to /backups");
     await run("init --add b.invalid");
     dropSecond();
     const keys = () => ["tls", "quorum-tls"].map((folder) => read(`b.invalid/${folder}/keystore.pem`));
@@ -74,7 +76,7 @@ describe("init", () => {
 
 describe("certs", () => {
   test("prints the ensemble's port, and paths and folders that Windows accepts", async () => {
-    const { dir, run } = await ensemble("a.invalid --ports 3001,3002,3003,3004,3005");
+    const { dir, run } = await ensemble("a.invalid --backup-to /backups --ports 3001,3002,3003,3004,3005");
     expect((await run("certs client app --days 1")).out).toContain('connect("a.invalid:3001"');
     const { out } = await run("certs server 2001:db8::1 --at C:\\zk\\tls\\");
     expect(out).toContain("secureClientPort=3001\nssl.keyStore.location=C:/zk/tls/keystore.pem\n");
@@ -82,7 +84,7 @@ describe("certs", () => {
   });
 
   test("replaces the revoked key of a host with all its names, also in the host's folder", async () => {
-    const { dir, run, read } = await ensemble("a.invalid");
+    const { dir, run, read } = await ensemble("a.invalid --backup-to /backups");
     fs.rmSync(`${dir}/certs/a.invalid`, { recursive: true });
     await run("certs server a.invalid 192.0.2.1", "certs");
     expect(read("a.invalid/tls/keystore.pem")).toBe(read("certs/a.invalid/keystore.pem"));
@@ -92,7 +94,7 @@ describe("certs", () => {
   });
 
   test("renews a named certificate despite a damaged one", async () => {
-    const { dir, run } = await ensemble("a.invalid");
+    const { dir, run } = await ensemble("a.invalid --backup-to /backups");
     fs.writeFileSync(`${dir}/certs/a.invalid/keystore.pem`, "damaged");
     expect(await run("certs renew admin")).toMatchObject({
       code: 0,
@@ -144,7 +146,7 @@ test("init keeps a checkout's settings, accepts an empty data directory, and can
 });
 
 test("certs renew also reports on the second CA", async () => {
-  const { dir, run } = await ensemble("a.invalid");
+  const { dir, run } = await ensemble("a.invalid --backup-to /backups");
   await run("certs client probe", "quorum-certs");
   expect((await run("certs renew admin probe")).out).toContain("Copy the new files of probe to");
   fs.writeFileSync(`${dir}/quorum-certs/probe/keystore.pem`, "damaged");
@@ -152,7 +154,7 @@ test("certs renew also reports on the second CA", async () => {
 });
 
 test("certs revoke knows a host by its folder, also a deleted one, and an expired certificate stays revoked", async () => {
-  const { dir, run } = await ensemble("2001:db8::1");
+  const { dir, run } = await ensemble("2001:db8::1 --backup-to /backups");
   fs.rmSync(`${dir}/quorum-certs/2001-db8--1`, { recursive: true });
   expect((await run("certs revoke 2001-db8--1")).out.match(/certs server 2001:/g)).toHaveLength(1);
   const { output, printed } = recordedOutput();
