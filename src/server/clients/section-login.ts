@@ -23,6 +23,8 @@ export interface SectionLoginOptions {
 /** Starts the server's side of exchanges. */
 export interface SaslAcceptors {
   readonly mechanism: "DIGEST-MD5" | "GSSAPI";
+  /** With Kerberos, the server's own principals. */
+  readonly principals?: readonly string[];
   begin(): AsyncSaslAcceptor;
   close(): void;
 }
@@ -44,7 +46,8 @@ export async function openAcceptors(
 ): Promise<SaslAcceptors> {
   if (section.kerberos !== undefined) {
     const kerberos = await checked(await kerberosServiceOf(section.kerberos, options.kerberosConfigFile));
-    return { mechanism: "GSSAPI", begin: () => kerberos.begin(), close: () => kerberos.close() };
+    const { principals } = kerberos;
+    return { mechanism: "GSSAPI", principals, begin: () => kerberos.begin(), close: () => kerberos.close() };
   }
   const { digestService: service, digestRealm: realm, rng } = options;
   const secrets = new Map<string, Uint8Array>();

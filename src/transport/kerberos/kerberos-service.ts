@@ -22,6 +22,8 @@ export interface ServiceIdentity {
 
 /** The server's side of SASL GSSAPI. It never contacts the KDC, and it reads its keytab again for every login. */
 export class KerberosService {
+  /** The full names of the principals that it has keys for, as of {@link checkSetup}. */
+  principals: readonly string[] = [];
   readonly #principal: string;
   readonly #keyTab: string;
   readonly #helper: GssHelper;
@@ -40,6 +42,7 @@ export class KerberosService {
       throw new Error(
         `the keytab ${this.#keyTab} has no AES key for ${this.#principal}. Export it with AES keys`,
       );
+    this.principals = keys.map(({ principal }) => principal);
     await this.#helper.call("load");
   }
 

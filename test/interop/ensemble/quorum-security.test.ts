@@ -206,6 +206,15 @@ describe("a rejection is logged on both sides", () => {
       [/eve@.* does not have the form service\/host@REALM/, /Authentication failed against server/],
     ));
 
+  it("a principal is that of another service on a member's host", () =>
+    expectRejection(
+      [
+        { kind: SUBJECT, ...kerberos() },
+        { kind: SUBJECT, ...kerberos("HTTP/127.0.0.1") },
+      ],
+      [/HTTP\/127.* is not of the service/, /it refused our SASL login/],
+    ));
+
   it("a principal belongs to a host outside of the ensemble", () =>
     expectRejection(
       [

@@ -10,7 +10,7 @@ import { foreignHello } from "../../../protocol/foreign-hello.ts";
 import { startsWithAuthStep } from "../../../protocol/quorum-auth.ts";
 import type { SaslAcceptors } from "../../clients/section-login.ts";
 import type { HeldLink } from "./held-link.ts";
-import { falseClaim, hostsOf, principalRejection } from "./peer-identity.ts";
+import { falseClaim, foreignPrincipalRejection, hostsOf, principalRejection } from "./peer-identity.ts";
 import type { PrincipalHosts } from "./principal-hosts.ts";
 import { acceptLogin } from "./sasl-dialogue.ts";
 
@@ -22,6 +22,8 @@ export interface PeerAuthorizerOptions {
   readonly view: () => QuorumView;
   /** Undefined without `quorum.auth.enableSasl`. */
   readonly acceptors: SaslAcceptors | undefined;
+  /** The Kerberos principal with which this server logs in at the others. */
+  readonly learnerPrincipal?: string | undefined;
   /** Present with `kerberos.canonicalizeHostNames`. */
   readonly principalHosts?: PrincipalHosts | undefined;
   /** Whether a certificate belongs to one of the hosts. Undefined if host names are not verified. */
@@ -151,11 +153,16 @@ export class PeerAuthorizer {
 
   /** Returns why this Kerberos user may not be server `sid`, or undefined if it may. */
   #rejection(sid: number | undefined, user: string | undefined): string | undefined {
-    const { ensemble, view, acceptors, principalHosts } = this.#options;
+    const { ensemble, view, acceptors, learnerPrincipal, principalHosts } = this.#options;
     // A DIGEST-MD5 user is not tied to a host.
     if (user === undefined || acceptors?.mechanism !== "GSSAPI") return undefined;
     const nameOf = (host: string): string => principalHosts?.nameOf(host) ?? host;
-    return principalRejection(user, sid, view(), ensemble.sasl.kerberosServicePrincipal, nameOf);
+    const { kerberosServicePrincipal, serverRequires } = ensemble.sasl;
+    const rejection = principalRejection(user, sid, view(), kerberosServicePrincipal, nameOf);
+    // While SASL is being enabled, this server may have no login to compare with, and admits peers without one anyway.
+    if (rejection !== undefined || !serverRequires) return rejection;
+    const configured = [kerberosServicePrincipal, learnerPrincipal].filter((name) => name !== undefined);
+    return foreignPrincipalRejection(user, configured, acceptors.principals ?? []);
   }
 
   #noteJoining(held: HeldLink, claim: ClaimedIdentity): void {

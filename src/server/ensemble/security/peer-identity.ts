@@ -50,6 +50,31 @@ export function principalRejection(
   return falseClaim(sid, hosts, its);
 }
 
+/**
+ * Why a principal of the form `service/host@REALM` is not a server's; undefined if it is. Other services on a member's
+ * host have such principals too, and any trusted realm can issue them.
+ *
+ * @param configured the principals that this server logs in with and dials, which all members share but for the host
+ * @param accepting those that it accepts tickets for. Only their realms count, because a keytab can be shared.
+ */
+export function foreignPrincipalRejection(
+  principal: string,
+  configured: readonly string[],
+  accepting: readonly string[],
+): string | undefined {
+  const its = `its principal ${JSON.stringify(principal)}`;
+  const serviceOf = (name: string): string => name.split(/[/@]/)[0]!;
+  const services = new Set(configured.map(serviceOf));
+  const realms = new Set([...configured, ...accepting].flatMap((name) => name.split("@").slice(1)));
+  const advice =
+    "Name a principal of the same service and realm in the section QuorumLearner of every member";
+  if (!services.has(serviceOf(principal)))
+    return `${its} is not of the service ${[...services].join(" or ")}. ${advice}`;
+  if (!realms.has(principal.split("@")[1]!))
+    return `${its} is not of the realm ${[...realms].join(" or ")}. ${advice}`;
+  return undefined;
+}
+
 /** The log message for a peer whose `credential` belongs to another host than the server that it claims to be. */
 export function falseClaim(sid: number, hosts: readonly string[], credential: string): string {
   return `it claims to be server ${sid} (${hosts.join(", ")}), but ${credential} belongs to another host`;

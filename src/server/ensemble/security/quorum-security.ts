@@ -64,6 +64,7 @@ export class QuorumSecurity {
       tickMs: config.sessions.tickTimeMs,
       view: () => this.#view,
       acceptors: credentials.acceptors,
+      learnerPrincipal: config.ensemble.saslLogins.learner?.kerberos?.principal,
       principalHosts: this.#principalHosts,
       certifies: verifiesServerName && verifiesClientName ? certifiesAny : undefined,
     });

@@ -13,6 +13,13 @@ export const ENSEMBLE_ROWS: readonly Difference[] = [
     check: peerIdentity,
   },
   {
+    case: "the service and the realm in a peer's Kerberos principal",
+    apache: "any",
+    menagerie: "only those of this server's own principals",
+    why: "another service on a member's host, or another realm, must not join the ensemble",
+    check: whenSet("peer-identity", /^quorum\.auth\.kerberos\.servicePrincipal=./i),
+  },
+  {
     case: "a failed quorum login without `serverRequireSasl`",
     apache: "keeps the connection, which the peer then closes",
     menagerie: "closes it",

@@ -44,6 +44,7 @@ const initialMessage = (sid: number) => encodeInitialMessage(sid, [AT], 1);
 /** A fake Kerberos: a token is the principal that it proves, and an empty one gets another challenge. */
 const acceptors: SaslAcceptors = {
   mechanism: "GSSAPI",
+  principals: ["zk/s1@R", "HTTP/s1@R"],
   begin: () => ({
     respond: async (token) =>
       token.length === 0
@@ -69,6 +70,7 @@ async function guardedPort(
     timer: clock,
     view: () => state.view,
     acceptors,
+    learnerPrincipal: "learner/s1",
     certifies: async (names, hosts) => hosts.some((host) => certificateMatchesHost(names, host)),
   });
   const certificate = certified && { subject: `CN=${certified}`, alternativeNames: [] };
@@ -240,6 +242,21 @@ describe("Kerberos principals", () => {
   });
 });
 
+it.each([
+  ["learner/s2@R", SASL_REQUIRED, true],
+  ["zk/s2@R", SASL_REQUIRED, true],
+  ["HTTP/s2@R", SASL_REQUIRED, false],
+  ["learner/s2@OTHER", SASL_REQUIRED, false],
+  ["other/s2@R", SASL_STEPS[1]!, true],
+])(
+  "the service and the realm of %s are checked if a login is required (%#)",
+  async (name, settings, passes) => {
+    const { send, state } = await guardedPort("admitLearner", settings);
+    await send(login(name), followerInfo(2));
+    expect(state.passed).toEqual(passes ? [...followerInfo(2)] : []);
+  },
+);
+
 it("an observer is admitted as a follower is", async () => {
   const { send, state } = await guardedPort("admitLearner");
   const observerInfo = hex("00000010 0000000000000000 00000008 0000000000000002 ffffffff");
@@ -301,7 +318,7 @@ it.each([
   ["has begun", false, 3],
 ])("a slow login is awaited if it %s", async (_name, serverRequires, sent) => {
   const { timer, authorizer } = authorizing({ acceptors, ensemble: { sasl: { serverRequires } } });
-  const token = login("zk/s2@R");
+  const token = login("zkquorum/s2@R");
   const { held } = holding(initialMessage(2), token.subarray(0, sent));
   const admitted = authorizer.admitVoter(held);
   await hasSettled(admitted);
