@@ -21,7 +21,12 @@ export interface EffectiveSettings {
   readonly values: Readonly<Record<string, string | null>>;
   /** Whether all system properties are known. Servers report them only through the AdminServer. */
   readonly hasProperties: boolean;
+  /** The protections that are set and that Apache ignores. Only a Menagerie server with an AdminServer reports them. */
+  readonly ownProtections?: readonly string[] | undefined;
 }
+
+/** Without these options, Apache admits more clients or takes no backups. Losing any other one opens nothing. */
+const OWN_PROTECTIONS = /^(clientLimits|ssl\.metricsOnlySubject|.*\.crl\.location|backup\.to)$/;
 
 /** Stands for a value that is set, but secret or computed by a shell. */
 export const HIDDEN = "***";
@@ -71,7 +76,10 @@ export async function readEffectiveSettings(server: Member): Promise<EffectiveSe
   for (const { key, value, source } of own?.settings ?? [])
     if (source === "file" && SHARED_OPTIONS.get(key)?.isNamed === false)
       values[key] = properties.get(`zookeeper.${key}`) ?? value;
-  return { values: { ...values, ...withoutOption(properties) }, hasProperties: true };
+  const ownProtections = own?.settings
+    .filter(({ key, value, source }) => OWN_PROTECTIONS.test(key) && source !== "default" && value)
+    .map(({ key }) => key);
+  return { values: { ...values, ...withoutOption(properties) }, hasProperties: true, ownProtections };
 }
 
 /** The settings that Menagerie will have with these files. */

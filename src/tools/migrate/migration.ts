@@ -68,6 +68,7 @@ export class Migration {
     const { target, stepsMax, settleMs } = this.#options;
     const hasResumed = stepsMax > 0 && (await this.#resume());
     const states = await this.#rolling.awaitHealthy();
+    if (!hasResumed) await this.#checkProtections(states);
     if (ruleCountOf(states) > 0 && (target === "Apache" || remaining(states, target).length > 0))
       this.#ports.print(`Warning: ${RULES_NOTE}`);
     const behaviours = new Map<number, Behaviour>();
@@ -106,12 +107,32 @@ export class Migration {
         all.map((each) => (each === own ? this.#withoutOwnDowntime(own, server, all) : each)),
       );
     });
+    await this.#checkProtections(states);
     const state = this.#stateOf(server, states);
     // A server that does not answer may still be loading its data, so it is stopped too.
     const running = isServing(state) ? programOf(state) : step.program;
     if (isServing(state) && running === this.#options.target) await this.#finish(server, step);
     else await this.#replace(server, running, step);
     return true;
+  }
+
+  /** Refuses the way back while it would lift a protection whose loss the plan does not accept. */
+  async #checkProtections(states: States): Promise<void> {
+    if (this.#options.target !== "Apache") return;
+    const found = new Set(ruleCountOf(states) > 0 ? ["rules"] : []);
+    for (const { address, name } of remaining(states.filter(isServing), "Apache")) {
+      const { ownProtections } = await this.#ports.readSettings(address).catch(() => UNREAD);
+      if (ownProtections === undefined)
+        this.#ports.print(
+          `Warning: ${name} does not report its settings without an AdminServer. Apache ignores its revocation lists, ssl.metricsOnlySubject, clientLimits and backup.to.`,
+        );
+      for (const key of ownProtections ?? []) found.add(key);
+    }
+    const lost = [...found].filter((key) => !this.#plan.accepted?.includes(key));
+    if (lost.length === 0) return;
+    throw new RolloutStoppedError(
+      `Apache would not enforce these protections: ${lost.join(", ")}. Replace them, for example with ACLs, and remove them. To go back without them, add ${lost.map((key) => `"${key}"`).join(", ")} to the list "accepted" in plan.json.`,
+    );
   }
 
   /** The usual reason to go back is a new server that has failed after its step. The way back then begins there. */

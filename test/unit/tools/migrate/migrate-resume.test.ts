@@ -46,8 +46,26 @@ test.each([
   const model = new ModelEnsemble();
   await model.run({ target: program });
   model.distort = ({ numbers }) => ({ numbers: { ...numbers, rule_count: 1 } });
+  Object.assign(model.plan, { accepted: ["rules"] });
   await model.run({ target });
   expect(model.written.join().includes("has rules")).toBe(warns);
+});
+
+test.each([
+  ["rules", false],
+  ["rules", true],
+  ["ssl.crl.location", false],
+])("the way back lifts %s only if the plan accepts that (a server is down: %s)", async (key, isDown) => {
+  const model = new ModelEnsemble();
+  await model.run();
+  model.commands.length = 0;
+  if (isDown) model.programs.delete(4);
+  if (key === "rules") model.distort = ({ numbers }) => ({ numbers: { ...numbers, rule_count: 1 } });
+  else model.settings.Menagerie = { ...model.settings.Menagerie, ownProtections: [key] };
+  await expect(model.run({ target: "Apache" })).rejects.toThrow(`add "${key}" to the list "accepted"`);
+  expect(model.commands).toEqual([]);
+  Object.assign(model.plan, { accepted: [key] });
+  expect(await model.run({ target: "Apache" })).toBe(0);
 });
 
 test("resumes an open step only under the lock", async () => {
