@@ -71,7 +71,7 @@ function operatorFeatures({ admin, metrics, backup, log }: Config): Dependency[]
       schema.auth.trustsForwardedFor,
     ]),
     {
-      options: [schema.admin.needsClientAuth, schema.admin.tlsStores],
+      options: [schema.admin.tlsStores],
       isOn: admin.forcesHttps || admin.isPortUnified,
       needs: "admin.forceHttps=true or admin.portUnification=true",
     },

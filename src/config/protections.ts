@@ -1,10 +1,11 @@
 // Apache ignores a misspelt key and takes a malformed switch for `false`. If the setting asks for a protection, that
 // leaves a server open, so we refuse to start. A slip in a setting that grants access, such as `skipACL`, opens nothing.
+import type { Config } from "./config.ts";
 import { withoutHidden } from "./config-error.ts";
 import { nearestKey } from "./known-keys.ts";
 import type { Option } from "./option.ts";
 import type { OptionReader } from "./option-reader.ts";
-import { allOptions } from "./schema.ts";
+import { allOptions, schema } from "./schema.ts";
 import type { FileSettings, Setting } from "./settings.ts";
 
 const PROTECTIONS = [
@@ -63,6 +64,38 @@ export function rejectLostProtections(
         advice: `Write ${spellingOf(option, setting)}, or remove it`,
       });
   }
+}
+
+/** Reports each setting that demands a certificate or a login on a port that would admit everybody without one. */
+export function rejectIdleDemands(config: Config, reader: OptionReader): void {
+  // An invalid line has been replaced by its default, which may be all that is wrong here.
+  if (reader.problems.length > 0) return;
+  const { admin, auth, clients, ensemble, metrics, tls } = config;
+  const reject = (option: Option<unknown>, needed: string, alternative = "remove this setting"): void => {
+    const setting = reader.find(option);
+    if (setting === undefined || setting.value === "") return;
+    reader.reject(setting, `this security setting leaves the port open without ${needed}`, {
+      advice: `Add that line, or ${alternative}`,
+    });
+  };
+  // An operator who has written a switch as `false` has prepared the protection, and left it off on purpose.
+  const isUnset = (toggle: Option<unknown>): boolean => reader.find(toggle) === undefined;
+  if (admin.isEnabled && admin.needsClientAuth && !admin.forcesHttps)
+    reject(schema.admin.needsClientAuth, "admin.forceHttps=true");
+  if (metrics.provider === "prometheus" && metrics.needsClientAuth && metrics.httpsPort === null)
+    reject(schema.metrics.needsClientAuth, "metricsProvider.httpsPort");
+  if (tls.client.clientAuth === "need" && clients.securePort === null && !clients.isPortUnified)
+    reject(schema.clientTls.clientAuth, "secureClientPort");
+  if (auth.requiredSchemes.length === 0 && isUnset(schema.authSwitches.enforced))
+    reject(
+      schema.authSwitches.enforcedSchemes,
+      "enforce.auth.enabled=true",
+      "write enforce.auth.enabled=false",
+    );
+  const servesHttps = admin.isEnabled && (admin.forcesHttps || admin.isPortUnified);
+  const hasOtherUse = ensemble.isPortUnified || (servesHttps && admin.tlsStores !== "client");
+  if (ensemble.isDistributed && isUnset(schema.ensemble.hasTls) && !hasOtherUse)
+    reject(schema.quorumTls.trustStoreLocation, "sslQuorum=true", "write sslQuorum=false");
 }
 
 function rejectMalformed(option: Option<unknown>, reader: OptionReader): void {

@@ -14,12 +14,6 @@ export async function openAdminTls(
   { admin, tls, ensemble, clients }: Config,
   ports: HostPorts,
 ): Promise<AdminTls | undefined> {
-  if (admin.needsClientAuth && !admin.forcesHttps) {
-    ports.log.warn(
-      {},
-      "admin.needClientAuth does not apply to plain HTTP: set admin.forceHttps=true to refuse that",
-    );
-  }
   if (!admin.forcesHttps && !admin.isPortUnified) return undefined;
   // Apache's AdminServer does not read the separate trust store of the quorum.
   const quorum = { ...tls.quorum, serverTrustStoreLocation: null };

@@ -61,7 +61,7 @@ test.each([
 
 test.each<[Record<string, string>, string[]]>([
   [{ "ssl.keyStore.location": "" }, []],
-  [{ "admin.enableServer": "true", "admin.portUnification": "true", "admin.needClientAuth": "true" }, []],
+  [{ "admin.enableServer": "true", "admin.forceHttps": "true", "admin.needClientAuth": "true" }, []],
   [{ "autopurge.snapRetainCount": "5", "history.keep": "1d" }, []],
   [
     { "admin.forceHttps": "true", "ssl.quorum.clientAuth": "want" },
@@ -69,4 +69,49 @@ test.each<[Record<string, string>, string[]]>([
   ],
 ])("of %j, %j have no effect", (entries, keys) => {
   expect(noticesOf(entries).map(({ key }) => key)).toEqual(keys);
+});
+
+const ADMIN = { "admin.enableServer": "true", "admin.needClientAuth": "true" };
+const METRICS = { "metricsProvider.className": PROMETHEUS, "metricsProvider.ssl.need.client.auth": "true" };
+const QUORUM = {
+  initLimit: "10",
+  syncLimit: "5",
+  "server.1": "a:2888:3888",
+  "server.2": "b:2888:3888",
+  "ssl.quorum.keyStore.location": "/key.pem",
+  "ssl.quorum.trustStore.location": "/ca.pem",
+};
+const CLIENT = { "ssl.clientAuth": "need", "ssl.keyStore.location": "/key.pem" };
+
+test.each<[Record<string, string>, string, Record<string, string>[]]>([
+  [ADMIN, "admin.forceHttps=true", [{ "admin.forceHttps": "true" }, { "admin.enableServer": "false" }]],
+  [
+    { ...ADMIN, "admin.portUnification": "true" },
+    "admin.forceHttps=true",
+    [{ "admin.needClientAuth": "false" }],
+  ],
+  [METRICS, "metricsProvider.httpsPort", [{ "metricsProvider.httpsPort": "7443" }]],
+  [CLIENT, "secureClientPort", [{ secureClientPort: "2281" }, { "client.portUnification": "true" }]],
+  [
+    { "enforce.auth.schemes": "digest" },
+    "enforce.auth.enabled=true",
+    [{ "enforce.auth.enabled": "true" }, { "enforce.auth.enabled": "false" }],
+  ],
+  [
+    QUORUM,
+    "sslQuorum=true",
+    [
+      { sslQuorum: "true" },
+      { sslQuorum: "false" },
+      { portUnification: "true" },
+      { "admin.enableServer": "true", "admin.forceHttps": "true" },
+    ],
+  ],
+])("%j stops the start without %s", (entries, needed, cures) => {
+  const load = (more = {}) =>
+    configFromEntries({ dataDir: "/data", clientPort: "2181", ...entries, ...more }, [], (path) =>
+      path.endsWith("myid") ? Buffer.from("1") : undefined,
+    );
+  expect(load).toThrow(`leaves the port open without ${needed}`);
+  for (const cure of cures) expect(() => load(cure)).not.toThrow();
 });

@@ -581,7 +581,9 @@ describe("schemes", () => {
     expect(schemesOf("enforce.auth.enabled=true\nenforce.auth.schemes=digest, ip\n").requiredSchemes).toEqual(
       ["digest", "ip"],
     );
-    expect(schemesOf("enforce.auth.schemes=digest\n").requiredSchemes).toEqual([]);
+    expect(schemesOf("enforce.auth.enabled=false\nenforce.auth.schemes=digest\n").requiredSchemes).toEqual(
+      [],
+    );
   });
 
   test("SASL super users accumulate", () => {

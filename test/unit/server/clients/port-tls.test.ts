@@ -112,8 +112,8 @@ test.each([
   expect(watchFiles).toHaveBeenCalledTimes(count);
 });
 
-test("admin.needClientAuth does not show the details of problems over plain HTTP", async () => {
-  const { http } = await startWithAdmin({ "admin.needClientAuth": "true" }, { disk: newDisk() });
+test("the details of problems are not shown over plain HTTP", async () => {
+  const { http } = await startWithAdmin({}, { disk: newDisk() });
   const problems = vi.spyOn(ResourceWatch.prototype, "problems");
   await (await http("/commands/timeline")).text();
   expect(problems).toHaveBeenCalledWith(false);
