@@ -1,6 +1,5 @@
 import { createFastify } from "../admin/http/create-fastify.ts";
 import { ADMIN_LIMITS_DEFAULT } from "../admin/http/limits.ts";
-import { isLocalBrowser } from "../admin/http/request-origin.ts";
 import { valuePreviewOf } from "../admin/value-preview.ts";
 import type { Client } from "../client/index.ts";
 import { type ConnectOptions, connectLazily } from "../client/index.ts";
@@ -73,7 +72,8 @@ async function siteOf(options: StandaloneOptions): Promise<DashboardSite> {
       // The servers see this machine, whoever the visitor is.
       key: "",
       hasCertificate: false,
-      isLocal: isLocalBrowser(request),
+      // A tunnel or another user of this machine looks like the operator, and would edit with this process's rights.
+      isLocal: false,
       needsLogin: false,
       rejection: undefined,
       connect: (own) => connectLazily(connectString(), { ...options.client, ...own }),

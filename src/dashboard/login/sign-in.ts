@@ -21,10 +21,10 @@ const USER_CHARS_MAX = 256;
 const WRONG = "The user or the password is wrong.";
 const SASL_FAILED = "The user or the password is wrong, or the servers do not offer SASL with passwords.";
 const NOT_LOCAL =
-  "Only a browser on the dashboard's own machine may edit without a password. A server's built-in dashboard also needs admin.trustLocalCallers=true.";
+  "Editing without a password needs a server's built-in dashboard, admin.trustLocalCallers=true, and a browser on that server's machine.";
 const UNPROVEN =
   "This password could not be confirmed. Check it, or open a znode whose ACL gives this user the admin " +
-  "permission and sign in there.";
+  "permission and sign in there. If there is no user yet, create one with `menagerie init-admin USER`.";
 
 /** Checks credentials and turns them into sessions. */
 export class SignIn {
