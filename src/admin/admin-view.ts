@@ -240,8 +240,11 @@ export interface AdminView {
 
   nodeCount(): number;
   digestLog(): Iterable<DigestEntry>;
-  /** With a `caller`, this listing and those of the watches leave out the paths that the rules hide from it. */
-  ephemerals(caller?: readonly AdminCredential[]): EphemeralListing;
+  /**
+   * With a `caller`, this listing and those of the watches leave out the paths that ACLs or rules hide from it, and call
+   * `onHidden` for each.
+   */
+  ephemerals(caller?: readonly AdminCredential[], onHidden?: () => void): EphemeralListing;
   sessions(): SessionListing;
 
   connections(): Iterable<ConnectionInfo>;
@@ -252,7 +255,7 @@ export interface AdminView {
   /** This method and the next two cover data watches only. */
   watchSummary(): WatchSummary;
   /** One entry per connection that has watches; the session id names it. */
-  watchesBySession(caller?: readonly AdminCredential[]): Iterable<SessionPaths>;
+  watchesBySession(caller?: readonly AdminCredential[], onHidden?: () => void): Iterable<SessionPaths>;
   watchesByPath(caller?: readonly AdminCredential[]): Iterable<PathSessions>;
   /** The sessions that watch one znode in any way, each with what it watches: `data`, `children` or `subtree`. */
   watchersOf?(path: string, caller?: readonly AdminCredential[]): ReadonlyMap<SessionId, readonly string[]>;

@@ -45,7 +45,7 @@ export function memberAt(
         const options = { timeoutMs, identity: { ...identity, ...login } };
         return (await fetchCommand(new URL(`${server.adminUrl}/${name}`), options)).text;
       };
-      if (!/^(top_traffic|connections|dump|wchc)\b/.test(command)) return call(command);
+      if (!/^(top_traffic|connections|dump|wchc|watch_summary)\b/.test(command)) return call(command);
       if (server.expectedId !== undefined && Object.keys(credentials).length > 0) {
         const id = /"server_id"\s*:\s*(\d+)/.exec(await call("configuration"))?.[1];
         if (id === undefined || (server.expectedId !== 0 && Number(id) !== server.expectedId))

@@ -42,20 +42,18 @@ export interface CommandResponse {
   readonly file?: { readonly bytes?: number; read(): AsyncIterable<Uint8Array> };
 }
 
-/** Permissions that the caller needs on a znode. */
+/**
+ * Permissions that the caller needs on a znode. They must be granted to it by name, because any password satisfies
+ * `world:anyone`, and the login rules of the client ports apply too.
+ */
 export interface RequiredPermission {
   /** Bits of `Perms`. */
   readonly permissions: number;
   readonly path: string;
-  /** True if `world:anyone` is not enough, and the login rules of the client ports apply too. */
-  readonly needsAdministrator?: boolean;
 }
 
 /** Read, write, create, delete and admin on the root. */
-export const ALL_ON_ROOT: RequiredPermission = { permissions: 31, path: "/" };
-
-/** The same permissions, granted to the caller by name. Any password satisfies the default ACL of the root. */
-export const ADMINISTRATOR: RequiredPermission = { ...ALL_ON_ROOT, needsAdministrator: true };
+export const ADMINISTRATOR: RequiredPermission = { permissions: 31, path: "/" };
 
 /** One admin command: its names, how it is called, and its response (operations 2.2). */
 export interface AdminCommand {

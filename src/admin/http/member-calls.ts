@@ -6,7 +6,15 @@ import type { AdminTls } from "./https.ts";
 
 const TIMEOUT_MS = 5_000;
 /** The commands that show more to a member than to others. The calling member applies the access policy itself. */
-const FOR_MEMBERS = ["top_traffic", "authors", "rule_reports", "connections", "dump", "wchc"];
+const FOR_MEMBERS = [
+  "top_traffic",
+  "authors",
+  "rule_reports",
+  "connections",
+  "dump",
+  "wchc",
+  "watch_summary",
+];
 
 /**
  * Calls the AdminServers of the other members. They share no secret, so a call carries a one-time token, and its

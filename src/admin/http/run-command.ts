@@ -44,11 +44,7 @@ export async function runCommand(call: CommandCall, services: AdminServices): Pr
   }
   if (command.needsServer && !services.view.isServing()) {
     // With Apache's status 200, a backup script would keep this error in place of a snapshot.
-    return rejected(
-      call.name,
-      command.requires?.needsAdministrator || command.auditedAs ? 503 : 200,
-      NOT_SERVING,
-    );
+    return rejected(call.name, command.requires ? 503 : 200, NOT_SERVING);
   }
   const outcome = authorize(call, command, services) ?? (await execute(call, command, primaryName, services));
   if (command.auditedAs !== undefined) {
@@ -97,7 +93,7 @@ function authorize(
   const result = view.authorize(credential, requires.permissions, requires.path);
   if (result === "unauthenticated") return denied(name, 401, "Not authenticated");
   if (result === "unauthorized") return denied(name, 403, "Not authorized");
-  const rejection = requires.needsAdministrator ? backups.rejection(credential, isLocalProgram) : undefined;
+  const rejection = backups.rejection(credential, isLocalProgram);
   return rejection === undefined ? null : rejected(name, 403, `Not authorized. ${rejection}`);
 }
 

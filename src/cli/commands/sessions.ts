@@ -9,6 +9,7 @@ import { isServing } from "../../monitor/health-rules.ts";
 import type { MemberMonitor } from "../../monitor/member-monitor.ts";
 import { readConnections } from "../../monitor/sessions/read-sessions.ts";
 import { SessionDirectory } from "../../monitor/sessions/session-directory.ts";
+import { HIDDEN_PATHS } from "../../monitor/sessions/session-inventory.ts";
 import type { SessionDetail, SessionSummary, Wait } from "../../monitor/types.ts";
 import { printable } from "../../tools/printable.ts";
 import { formatTable } from "../../tools/table.ts";
@@ -72,12 +73,13 @@ export function showSession(invocation: SessionsInvocation): Promise<number> {
   const id = sessionIdOf(invocation.args[0]!);
   return withSources(invocation, async ({ directory, isReadable }) => {
     const detail = await directory.detail(id, isReadable);
+    const { notes } = await directory.list(id, isReadable);
     if (detail === null) {
-      const { notes } = await directory.list(id, isReadable);
       const problem = [`No member lists the session ${id}. menagerie sessions lists the ids.`, ...notes];
       throw new CliError(problem.map(printable).join("\n"), CliExit.failed, "NOSESSION");
     }
     printResult(invocation, detail, detailLines(detail));
+    if (notes.includes(HIDDEN_PATHS)) invocation.output.err(`${HIDDEN_PATHS}\n`);
   });
 }
 

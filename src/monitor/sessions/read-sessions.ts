@@ -22,8 +22,8 @@ export interface ConnectionRow {
   readonly private_subtrees?: readonly string[];
 }
 
-/** Paths by session id. */
-export type PathsBySession = Map<string, string[]>;
+/** Paths by session id. `isPartial` is true if the member is known to have hidden some from the caller. */
+export type PathsBySession = Map<string, string[]> & { isPartial?: boolean };
 
 /** The connections that have a session. */
 export async function readConnections(monitor: MemberMonitor): Promise<ConnectionRow[] | undefined> {
@@ -101,14 +101,18 @@ function readPaths(monitor: MemberMonitor, word: string, field: string): Promise
     async () => {
       const response = await queryCommand<Record<string, Record<string, string[]>>>(monitor.member, word);
       await forEachPaced(Object.entries(response[field]!), ([id, list]) => paths.set(hexOf(id), list));
+      if ("hidden_paths" in response) paths.isPartial = true;
       return paths;
     },
     async () => {
       let list: string[] = [];
-      await forEachPaced((await queryFourLetterWord(monitor.member, word)).split(/\r?\n/), (line) => {
+      const text = await queryFourLetterWord(monitor.member, word);
+      await forEachPaced(text.split(/\r?\n/), (line) => {
         if (/^0x[0-9a-f]+:?$/.test(line)) paths.set(line.replace(":", ""), (list = []));
         else if (line.startsWith("\t/")) list.push(line.slice(1));
       });
+      // The heading of `dump` also counts the sessions whose ephemerals are all hidden.
+      if (Number(/^Sessions with Ephemerals \((\d+)\)/m.exec(text)?.[1]) > paths.size) paths.isPartial = true;
       return paths;
     },
   );

@@ -96,7 +96,7 @@ export class SessionDirectory {
   }
 
   /**
-   * One session. The servers' lists ignore ACLs, so a name is only passed on if the visitor may list its parent.
+   * One session. The servers' lists may ignore ACLs, so a name is only passed on if the visitor may list its parent.
    * A dashboard inside a server also gets the paths that rules hide, so it has to leave those out itself.
    *
    * @param listable picks the paths whose children the visitor may see

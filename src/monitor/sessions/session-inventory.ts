@@ -28,6 +28,10 @@ const OBSERVED_MS = 10_000;
 export const HIDDEN_BY_RULES =
   "Rules hide the sessions of some clients from you. An administrator sees them all.";
 
+export const HIDDEN_PATHS =
+  "ACLs or rules hide some ephemerals or watches, so counts and waits are incomplete. " +
+  "A server's own dashboard has them all, and so has `menagerie sessions` for an administrator, through an AdminServer.";
+
 /** The connections of all members, by session. */
 export interface ConnectionList {
   readonly connections: ReadonlyMap<string, ConnectionSummary>;
@@ -163,6 +167,7 @@ export class InventoryReader {
     for (const monitor of sources) ephemerals ??= await readEphemerals(monitor);
     const watched = smallEnough("watches", "watch_count");
     const watches = await Promise.all(watched.map(readWatches));
+    if ([ephemerals, ...watches].some((list) => list?.isPartial)) notes.push(HIDDEN_PATHS);
     notes.unshift(
       ...unlistedNotes({
         connections: unlisted,

@@ -189,8 +189,8 @@ export class ServerView implements AdminView {
       .map(({ zxid, version, treeDigest }) => ({ zxid, digestVersion: version, digest: treeDigest }));
   }
 
-  ephemerals(caller?: readonly AdminCredential[]): EphemeralListing {
-    return ephemeralsOf(this.#machine.database.tree, this.rulesFor(caller));
+  ephemerals(caller?: readonly AdminCredential[], onHidden?: () => void): EphemeralListing {
+    return ephemeralsOf(this.#machine.database.tree, this.#pathsFor(caller, onHidden));
   }
 
   sessions(): SessionListing {
@@ -225,30 +225,44 @@ export class ServerView implements AdminView {
     return { connectionCount: connections, pathCount: paths, watchCount: watches };
   }
 
-  watchesBySession(caller?: readonly AdminCredential[]): Iterable<SessionPaths> {
+  watchesBySession(caller?: readonly AdminCredential[], onHidden?: () => void): Iterable<SessionPaths> {
     const machine = this.#machine;
-    return watchesBySessionOf(machine.watches, machine.connections, this.rulesFor(caller));
+    return watchesBySessionOf(machine.watches, machine.connections, this.#pathsFor(caller, onHidden));
   }
 
   watchesByPath(caller?: readonly AdminCredential[]): Iterable<PathSessions> {
     const machine = this.#machine;
-    return watchesByPathOf(machine.watches, machine.connections, this.rulesFor(caller));
+    return watchesByPathOf(machine.watches, machine.connections, this.#pathsFor(caller));
   }
 
   watchersOf(path: string, caller?: readonly AdminCredential[]): ReturnType<typeof watchersOf> {
     const { watches, connections } = this.#machine;
-    return this.rulesFor(caller)(path) ? watchersOf(watches, connections, path) : new Map();
+    return this.#pathsFor(caller)(path) ? watchersOf(watches, connections, path) : new Map();
   }
 
-  /** As in Apache, ACLs hide nothing from the listings. Rules do. */
   rulesFor(caller: readonly AdminCredential[] | undefined): PathFilter {
     if (caller === undefined) return () => true;
+    const policy = this.#policyOf(caller);
+    return (path) => policy.rulesAllow(path);
+  }
+
+  /** An administrator sees every path, because it must know what a session holds before it ends that session. */
+  #pathsFor(caller: readonly AdminCredential[] | undefined, onHidden?: () => void): PathFilter {
+    const policy = caller && this.#policyOf(caller);
+    if (policy === undefined || policy.isAdministrator) return () => true;
+    return (path) => {
+      const isShown = policy.mayFind(path);
+      if (!isShown) onHidden?.();
+      return isShown;
+    };
+  }
+
+  #policyOf(caller: readonly AdminCredential[]): ReadPolicy {
     const machine = this.#machine;
-    const policy = new ReadPolicy(
+    return new ReadPolicy(
       () => machine,
       caller.flatMap((each) => identitiesOf(each, machine)),
     );
-    return (path) => policy.rulesAllow(path);
   }
 
   traceMask(): Int64 {

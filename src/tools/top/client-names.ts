@@ -10,7 +10,7 @@ const FRESH_MS = 10_000;
 const DEADLINE_MS = 3_000;
 
 /**
- * Returns a function that names sessions after their ephemerals. The servers list those regardless of ACLs, so a short
+ * Returns a function that names sessions after their ephemerals. Apache lists those regardless of ACLs, so a short
  * session checks each new path once. No session is opened unless there is a new name.
  */
 export function clientNames(

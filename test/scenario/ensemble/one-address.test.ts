@@ -55,8 +55,13 @@ test("sessions lists, shows and ends a session of another member, the last only 
   await zk.create("/vault/held", { mode: "ephemeral" });
   const id = String(zk.session!.id);
   await eventually(async () => {
-    expect((await at(1, "sessions")).out).toMatch(new RegExp(`${id} +- .* ${address(3)} +\\d+ +1 `));
-    expect((await at(1, "sessions", "show", id)).out).toMatch(/Ephemerals +\(1 not shown\)/);
+    expect((await at(1, "sessions", "--auth", ANN)).out).toMatch(
+      new RegExp(`${id} +\\S+ .* ${address(3)} +\\d+ +1 `),
+    );
+    expect((await at(1, "sessions")).out).toMatch(new RegExp(`${id} +- .* ${address(3)} +\\d+ +0 `));
+    const shown = await at(1, "sessions", "show", id);
+    expect(shown.out).not.toContain("/vault");
+    expect(shown.err).toContain("hide some ephemerals");
     expect((await at(1, "sessions", "show", id, "--auth", ANN)).out).toContain("/vault/held");
   });
   expect((await at(1, "sessions", "--admin", `127.0.0.1:${adminPorts[0]}`)).code).toBe(0);

@@ -1,16 +1,16 @@
 import type { SessionId } from "../../../protocol/session-id.ts";
 import type { AdminView, ExpiryListing, SessionPaths } from "../../admin-view.ts";
 import { credentialsOfViewer } from "../../caller-credentials.ts";
-import { ADMINISTRATOR, type AdminCommand, getCommand, respond } from "../command.ts";
+import { ADMINISTRATOR, type AdminCommand, type CommandResponse, getCommand, respond } from "../command.ts";
 import { JsonList, JsonMap, type JsonValue } from "../json.ts";
 
 /** Session ids are decimal here, unlike in the four-letter words. On a follower, the map of expiry times is empty. */
 export const dump = getCommand([], async ({ view, viewer }) => {
   const caller = credentialsOfViewer(await viewer());
-  return respond({
+  return countingHidden((onHidden) => ({
     expiry_time_to_session_ids: new JsonMap(expiryTimes(view)),
-    session_id_to_ephemeral_paths: pathsBySession(view.ephemerals(caller).sessions),
-  });
+    session_id_to_ephemeral_paths: pathsBySession(view.ephemerals(caller, onHidden).sessions),
+  }));
 });
 
 /** Ends the session that the parameter `session` names. */
@@ -38,6 +38,19 @@ export const endSession: AdminCommand = {
 /** The parameter `session`, if it is a valid id. */
 export function sessionIn(parameters: ReadonlyMap<string, string>): string | undefined {
   return /^0x[\da-f]{1,16}$/.exec(parameters.get("session")?.toLowerCase() ?? "")?.[0];
+}
+
+/** A response with these fields, and with `hidden_paths` if their listing has left out any. */
+export function countingHidden(
+  fieldsOf: (onHidden: () => void) => Record<string, JsonValue>,
+): CommandResponse {
+  let hiddenCount = 0;
+  // The fields are written one after the other, so the count is complete when its turn comes.
+  function* fields(): Iterable<[string, JsonValue]> {
+    yield* Object.entries(fieldsOf(() => hiddenCount++));
+    if (hiddenCount > 0) yield ["hidden_paths", hiddenCount];
+  }
+  return { fields: fields() };
 }
 
 /** `{ session id: [paths] }`. */

@@ -1,11 +1,11 @@
-import { type AdminCommand, ALL_ON_ROOT, type CommandResponse, respond } from "../command.ts";
+import { ADMINISTRATOR, type AdminCommand, type CommandResponse, respond } from "../command.ts";
 
 /** Closes about a given share of the client connections, so that clients move to other servers. */
 export const shedConnections: AdminCommand = {
   aliases: ["shed"],
   method: "POST",
   needsServer: true,
-  requires: ALL_ON_ROOT,
+  requires: ADMINISTRATOR,
   run({ view, body }) {
     let request: unknown;
     try {

@@ -1,11 +1,13 @@
 import { credentialsOfViewer } from "../../caller-credentials.ts";
 import { getCommand, respond } from "../command.ts";
 import { JsonList, JsonMap } from "../json.ts";
-import { decimalIds, pathsBySession } from "./sessions.ts";
+import { countingHidden, decimalIds, pathsBySession } from "./sessions.ts";
 
 export const watches = getCommand(["wchc"], async ({ view, viewer }) => {
   const caller = credentialsOfViewer(await viewer());
-  return respond({ session_id_to_watched_paths: pathsBySession(view.watchesBySession(caller)) });
+  return countingHidden((onHidden) => ({
+    session_id_to_watched_paths: pathsBySession(view.watchesBySession(caller, onHidden)),
+  }));
 });
 
 export const watchesByPath = getCommand(["wchp"], async ({ view, viewer }) => {

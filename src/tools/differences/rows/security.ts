@@ -112,11 +112,11 @@ export const SECURITY_ROWS: readonly Difference[] = [
     check: whenSet("client-tls", /^(secureClientPort=\d|client\.portUnification=true$)/i),
   },
   {
-    case: "who may run `snapshot` and `restore`",
+    case: "who may run `snapshot`, `restore` and `shed_connections`",
     apache: "`world:anyone` on `/` is enough",
     menagerie:
       "a super user, or a caller named in that ACL; `admin.admitAllCallers=true` removes this restriction",
-    why: "arbitrary credentials must not be enough to download or replace all data",
+    why: "arbitrary credentials must not be enough to download or replace all data, or to disconnect all clients",
     check: adminCallers,
   },
   {

@@ -96,7 +96,7 @@ describe("a caller", () => {
     const read = vi.fn().mockReturnValue(line === "dump" ? { sessions: [] } : []);
     Object.assign(view, { [method]: read });
     await run(line);
-    expect(read.mock.lastCall!.at(-1)).toMatchObject([
+    expect(read.mock.lastCall!.find(Array.isArray)).toMatchObject([
       { scheme: "ip", remoteHost: CALLER.address },
       { scheme: "x509", certificate },
       { credential: "ann:pw" },

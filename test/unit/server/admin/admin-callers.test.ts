@@ -170,7 +170,8 @@ describe("callers of the AdminServer", () => {
       watches: { watchersOf: () => ({ data: [1] }) },
       connections: new Map([[1, coreConnection({ sessionId })]]),
     });
-    vi.spyOn(ReadPolicy.prototype, "rulesAllow").mockImplementation((path) => path === "/open");
+    vi.spyOn(ReadPolicy.prototype, "mayFind").mockImplementation((path) => path === "/open");
+    vi.spyOn(ReadPolicy.prototype, "isAdministrator", "get").mockReturnValue(false);
     const view = new ServerView(serverParts({ machine: () => machine }));
     expect(["/open", "/hidden"].map((path) => [...view.watchersOf(path, [])])).toEqual([
       [[sessionId, ["data"]]],
