@@ -7,6 +7,9 @@ function withDurations(type: ValueType<number>, bareUnitMs: number, msSuffix: st
   return {
     ...type,
     parse(text, syntax) {
+      // Apache's intervals take this for minutes, but it often means months.
+      if (/\d\s*M$/.test(text))
+        return { ok: false, reason: "has the unit M, which is unclear. Write m for minutes, or d for days" };
       const parsed = type.parse(text, syntax);
       if (parsed.ok) return parsed;
       const ms = parseDuration(text, bareUnitMs);

@@ -32,7 +32,8 @@ export function nodeSeeds(config: Config, disk: Disk): SeedAccess {
   };
 }
 
-async function loginOf({ authFile, authScheme }: JoiningConfig, disk: Disk): Promise<ConnectOptions> {
+/** @throws Error if `member.authFile` cannot be used */
+export async function loginOf({ authFile, authScheme }: JoiningConfig, disk: Disk): Promise<ConnectOptions> {
   if (authFile === null) return {};
   const bytes = await disk.readFile(authFile).catch((error: NodeJS.ErrnoException) => {
     const shown = shownPasswordPath(authFile);

@@ -7,6 +7,7 @@ import { SERVER_ADDRESSES } from "../../transport/sockets/address-cache.ts";
 import { checkAdminTls } from "../admin/admin-tls.ts";
 import { directoryOptionsOf } from "../disk/open-storage.ts";
 import { closeCredentials, openCredentials } from "../ensemble/security/quorum-credentials.ts";
+import { loginOf } from "../joining/node-seeds.ts";
 import { nodeClock, nodeRng, nodeTimer } from "../node-ports.ts";
 import { openMetricsTls } from "../observability/metrics-tls.ts";
 import { trustProblems } from "./check-trust.ts";
@@ -36,6 +37,7 @@ export async function checkStart(config: Config, log: Log): Promise<void> {
     );
     if (revocation !== undefined) throw new ServerFailure(ExitCode.invalidInvocation, revocation.message);
     await checkBackups(config, disk, log);
+    await checkJoining(config, disk, log);
     await warnOfLoopback(config, SERVER_ADDRESSES.resolve, log);
     await inspectDataDirectory(directoryOptionsOf(config, disk));
   } catch (error) {
@@ -53,4 +55,12 @@ async function checkBackups({ backup }: Config, disk: Disk, log: Log): Promise<v
   } catch (error) {
     log.warn({}, `scheduled backups will fail: ${(error as Error).message}`);
   }
+}
+
+/** A member needs its login only when it joins, which can be long after its start. */
+async function checkJoining({ joining }: Config, disk: Disk, log: Log): Promise<void> {
+  if (joining === undefined) return;
+  await loginOf(joining, disk).catch((error: Error) =>
+    log.warn({}, `this server could not join: ${error.message}`),
+  );
 }

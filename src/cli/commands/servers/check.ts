@@ -1,4 +1,7 @@
+import { existsSync } from "node:fs";
+import { basename, dirname, join } from "node:path";
 import { wallMs } from "../../../base/real-time.ts";
+import { shellWords } from "../../../base/shell-words.ts";
 import { oneLineJson } from "../../../base/text.ts";
 import type { Config } from "../../../config/config.ts";
 import { ConfigError } from "../../../config/config-error.ts";
@@ -11,6 +14,8 @@ import { SILENT_LOG } from "../../../server/start-server.ts";
 import { checkStart } from "../../../server/startup/check-start.ts";
 import { trustProblems } from "../../../server/startup/check-trust.ts";
 import { ExitCode, ServerFailure } from "../../../server/startup/exit-code.ts";
+import { CONFIG_FILE, QUORUM_CERTS } from "../../../tools/apply/directory/ensemble-plan.ts";
+import { SETTINGS_FILE } from "../../../tools/apply/directory/saved-plan.ts";
 import {
   ACCEPT_ADVICE,
   acceptError,
@@ -61,6 +66,13 @@ export async function check(call: CheckCall, variables: Variables, output: Outpu
   const environment = hostEnvironment(located, variables, "inspect");
   const known = knownVariables(environment.variables);
   const { configFile } = scriptEnvironment(located, known);
+  if (isSharedByHosts(configFile)) {
+    const command = shellWords("menagerie", "apply", "--dry-run", "--dir", dirname(configFile));
+    output.err(
+      `${configFile} has only the settings that the hosts share. To check each host's files with the package that it has, run ${command}\n`,
+    );
+    return ExitCode.invalidInvocation;
+  }
   const sources = { variables, nowMs: wallMs(), environment };
   const { found, gaps } = await differencesBeyondStart(configFile, sources, accept);
   const blockers = found
@@ -98,6 +110,12 @@ export async function check(call: CheckCall, variables: Variables, output: Outpu
     output.err(`${error.message}\n${blockers.join("")}`);
     return error instanceof ServerFailure ? error.exitCode : ExitCode.invalidInvocation;
   }
+}
+
+/** `init` writes such a file. The advice to give it a `dataDir` would override that of every host. */
+function isSharedByHosts(file: string): boolean {
+  const isBeside = (name: string): boolean => existsSync(join(dirname(file), name));
+  return basename(file) === CONFIG_FILE && [SETTINGS_FILE, QUORUM_CERTS].every(isBeside);
 }
 
 /** Like Apache, a server logs a lone `server.N` line as an error. But it is a common way to run one server, and works. */

@@ -111,3 +111,30 @@ test("the key with which a member only dials need not fit a cipher suite", async
     out: expect.not.stringContaining("cannot be used"),
   });
 });
+
+test("the shared file of `init` is referred to `apply`, and a host's file is checked", async () => {
+  const dir = join(directoryWith({}), "ensemble");
+  await runMenagerie(["init", "127.0.0.1", "--dir", dir]);
+  expect(await runMenagerie(["check", join(dir, "zoo.cfg")])).toMatchObject({
+    code: 2,
+    err: expect.stringContaining(`run menagerie apply --dry-run --dir ${dir}`),
+  });
+  expect((await runMenagerie(["check", join(dir, "127.0.0.1/zoo.cfg")])).code).toBe(0);
+});
+
+test.each(["backup.interval", "backup.fullInterval"])("%s=6M is not taken for minutes", async (key) => {
+  expect(await check(`backup.to=DIR/backups\n${key}=6M`)).toMatchObject({
+    code: 2,
+    err: expect.stringContaining("Write m for minutes, or d for days"),
+  });
+  expect((await check(`backup.to=DIR/backups\n${key}=6m`)).code).toBe(0);
+});
+
+test("a login for joining that is not UTF-8 is reported", async () => {
+  const login = join(directoryWith({}), "login");
+  const member = `member.seeds=127.0.0.1:2181\nmember.address=127.0.0.1:2888:3888;2181\nmember.authFile=${login}`;
+  writeFileSync(login, "ann:café", "latin1");
+  expect((await check(member)).out).toMatch(/warn: this server could not join: .* Save it as UTF-8/);
+  writeFileSync(login, "ann:café");
+  expect(await check(member)).toMatchObject({ code: 0, out: expect.not.stringContaining("could not join") });
+});
