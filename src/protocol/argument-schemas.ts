@@ -8,7 +8,6 @@ import {
   parts,
   Schema,
   string,
-  typed,
 } from "../base/arguments/index.ts";
 import { validatePath } from "./path.ts";
 import type { ACL } from "./records/data.ts";
@@ -37,11 +36,14 @@ export const sequentialPath: Schema<string> = pathKind("a path such as /name/nam
 /** A znode's data: bytes, or a string that is sent as UTF-8. Null is distinct from empty data. */
 export type Data = Uint8Array | string | null;
 
+const DATA = "a Buffer, a Uint8Array or a string";
+
 /** Data of a znode. Undefined is rejected, because it would erase the value. */
-export const znodeData: Schema<Data> = typed(
-  "a Buffer, a Uint8Array or a string",
-  (value) => isText(value) || value === null || isBytes(value),
-);
+export const znodeData: Schema<Data> = new Schema<Data>(DATA, (value) => {
+  if (isText(value) || value === null || isBytes(value)) return undefined;
+  const issue = mustBe(DATA, value);
+  return value === undefined ? { ...issue, problem: `${issue.problem}: pass "" for empty data` } : issue;
+});
 
 /** An expected version, where -1 matches any. Other negative values are valid: versions wrap after 2^31 changes. */
 export const version: Schema<number> = integer({ from: INT_MIN, to: INT_MAX });

@@ -48,6 +48,9 @@ export function testConfig(
   const unknown = config.notices.find(
     ({ code, key }) => (code === "key-misspelled" || code === "key-unknown") && key! in texts,
   );
-  if (unknown !== undefined) throw new MisuseError(`settings.${unknown.message}`);
+  if (unknown !== undefined)
+    throw new MisuseError(
+      `settings.${unknown.message}${unknown.code === "key-unknown" ? ". Remove it" : ""}`,
+    );
   return config;
 }

@@ -16,7 +16,7 @@ beforeAll(async () => {
 afterAll(() => project.remove());
 
 describe.each(["24.24.1", ...inFullTier("18.20.8", "22.24.0")])("on Node.js %s", (version) => {
-  const message = `Menagerie needs Node.js 26 or later. This is v${version}.`;
+  const message = `Menagerie needs Node.js 26 or later. This is v${version}. Install Node.js 26, and put it first in the PATH.`;
   const node = (...args: string[]) =>
     spawnSync(installNode(version), args, { cwd: project.directory, encoding: "utf8" });
   const oneLine = { status: 1, stdout: "", stderr: `${message}\n` };

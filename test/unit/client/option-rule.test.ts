@@ -130,7 +130,8 @@ describe("a mistake changes nothing", () => {
     [{ tls: { rejectUnauthorized: false } }, "use the TLS option server"],
     [{ tls: { crlFiel: "crl.pem" } }, 'did you mean "crlFile"'],
     [{ tls: { crlFile: new URL("file:///crl.pem") } }, "tls.crlFile must be a string"],
-    [{ tls: { caFile: "" } }, "tls.caFile must be a string that is not empty"],
+    [{ tls: { caFile: "" } }, "tls.caFile is empty: leave it out"],
+    [{ tls: { crlFile: "" } }, "tls.crlFile is empty: leave it out"],
     ...["", [], Buffer.alloc(0)].map((ca): [object, string] => [
       { tls: { ca } },
       "tls.ca is empty: leave it out",

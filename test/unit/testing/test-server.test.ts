@@ -219,5 +219,8 @@ describe("a test server", () => {
     await expect(startTestServer({ settings: { maxClientCnxn: 1 } })).rejects.toThrow(
       "settings.maxClientCnxn is not an option of this server; did you mean maxClientCnxns?",
     );
+    await expect(startTestServer({ settings: { fooBar: 1 } })).rejects.toThrow(
+      /settings.fooBar .* Remove it$/,
+    );
   });
 });

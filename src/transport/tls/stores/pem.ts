@@ -20,7 +20,8 @@ export function readPem(text: string, password: string): StoreEntries {
     try {
       return new X509Certificate(pem).raw;
     } catch (cause) {
-      throw new Error(`its certificate number ${at + 1} is damaged (${(cause as Error).message})`, { cause });
+      const problem = `its certificate number ${at + 1} is damaged (${(cause as Error).message})`;
+      throw new Error(`${problem}. Replace that block, or delete it`, { cause });
     }
   });
   if (certificates.length === 0 && !text.includes("PRIVATE KEY") && text.includes("-----BEGIN PKCS7-----"))

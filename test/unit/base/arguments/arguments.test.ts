@@ -49,6 +49,11 @@ describe("an invalid argument is reported with its name, the expected value and 
     [znodeData, 42, "call: name must be a Buffer, a Uint8Array or a string, not a number (42)"],
     [znodeData, { a: 1 }, "call: name must be a Buffer, a Uint8Array or a string, not an object"],
     [znodeData, [1, 2], "call: name must be a Buffer, a Uint8Array or a string, not an array"],
+    [
+      znodeData,
+      undefined,
+      'call: name must be a Buffer, a Uint8Array or a string, not undefined: pass "" for empty data',
+    ],
     [string, undefined, "call: name must be a string, not undefined"],
     [string, Promise.resolve(""), "call: name must be a string, not a Promise"],
     [string, Object.create(null), "call: name must be a string, not an object"],

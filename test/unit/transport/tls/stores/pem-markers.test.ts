@@ -111,3 +111,7 @@ test("a server warns of a revocation list behind a comment mark", async () => {
     expect.stringContaining("crl line 1 has a revocation list behind a comment mark"),
   ]);
 });
+
+test("the error for a damaged certificate names the next step", async () => {
+  await expect(ofClient(a + b.replace(/\n.{64}/, ""))).rejects.toThrow("Replace that block, or delete it");
+});
