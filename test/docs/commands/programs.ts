@@ -95,6 +95,8 @@ case "$*" in
   *) ${run("menagerie")} cli -server localhost:${client} "$@" ;;
 esac
 `,
+    // The package that `npx --yes --package FILE` would fetch is the one under test.
+    npx: '#!/bin/sh\nshift 3\nexec "$@"\n',
     npm: `#!/bin/sh
 case "$1" in
   install | pack) ;;
