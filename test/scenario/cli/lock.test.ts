@@ -1,13 +1,17 @@
 import { execFile, spawn } from "node:child_process";
 import { once } from "node:events";
+import { chmodSync, existsSync, statSync } from "node:fs";
+import { join } from "node:path";
 import { promisify } from "node:util";
-import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
+import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
 import { isAlive } from "../../../src/cli/installation/pid-file.ts";
 import type { Client } from "../../../src/client/index.ts";
 import { LeaderLatch, Lock } from "../../../src/recipes/index.ts";
 import { startTestServer, type TestServer } from "../../../src/testing/index.ts";
+import { directoryWith } from "../../support/cli/directories.ts";
 import { runMenagerie } from "../../support/cli/run-menagerie.ts";
 import { lacks } from "../../support/machine.ts";
+import { until } from "../../support/until.ts";
 
 let server: TestServer;
 let zk: Client;
@@ -249,3 +253,42 @@ test.skipIf(lacks("/proc")).each([
     expect(stdout.trim()).toBe(code);
   },
 );
+
+describe("a command that runs as another user", () => {
+  const asUser = (uid: number): void => {
+    const spy = vi.spyOn(process as Required<typeof process>, "getuid").mockReturnValue(uid);
+    onTestFinished(() => spy.mockRestore());
+  };
+
+  test.each(["lock", "elect", "once"])("is refused by %s, except for root", async (command) => {
+    const directory = directoryWith({ become: "#!/bin/sh\nexit 7\n" });
+    chmodSync(join(directory, "become"), 0o4755);
+    const args = [command, `/other-user/${command}`, "--", "become"];
+    const options = { variables: { ...variables(), PATH: `/missing:${directory}` } };
+    asUser(statSync(directory).uid + 1);
+    expect(await runMenagerie(args, options)).toMatchObject({
+      code: 1,
+      err: expect.stringContaining("put sudo before menagerie"),
+    });
+    expect(await zk.exists(`/other-user/${command}`)).toBeNull();
+    asUser(0);
+    expect(await runMenagerie(args, options)).toMatchObject({ code: 7 });
+  });
+
+  test("is not reported as stopped if a script has started it", async () => {
+    const kill = process.kill.bind(process);
+    const spy = vi.spyOn(process, "kill").mockImplementation((pid, signal) => {
+      if (signal === 0) throw Object.assign(new Error("kill EPERM"), { code: "EPERM" });
+      return kill(pid, signal);
+    });
+    onTestFinished(() => spy.mockRestore());
+    const started = join(directoryWith(), "started");
+    const running = run("lock", "/nested", "--", "sh", "-c", 'touch "$0"; exec sleep 600', started);
+    await until("the command's start", () => existsSync(started), 30_000);
+    await zk.deleteAll("/nested");
+    expect(await running).toMatchObject({
+      code: 76,
+      err: expect.stringMatching(/cannot kill another user's process.*may have run on without it/s),
+    });
+  });
+});

@@ -10,6 +10,7 @@ import type { SessionFlags } from "../../frame/flags.ts";
 import { menagerieError } from "../../frame/wording.ts";
 import { printResult } from "../../print/output.ts";
 import type { CommandConnection } from "../../session/connection.ts";
+import { rejectOtherUser } from "./other-users.ts";
 import {
   exitCodeOfSignal,
   forwardedSignals,
@@ -54,6 +55,7 @@ export async function runHolding(
   onStarted?: () => void,
 ): Promise<number> {
   const { flags, trailing, variables } = invocation;
+  if (trailing.length > 0) rejectOtherUser(trailing[0]!, variables);
   const interrupt = new AbortController();
   let command: SupervisedCommand | undefined;
   const onSignal = (signal: NodeJS.Signals): void =>
@@ -75,6 +77,7 @@ export async function runHolding(
     const killAfterMs = trailing.length === 0 ? 0 : limitStop(invocation, client);
     const lost = abortOf(hold.signal);
     const fencingToken = String(hold.fencingToken);
+    let outcome = "";
     if (trailing.length === 0) {
       printResult(invocation, { leader: idOf(flags), fencingToken }, [idOf(flags)]);
       await Promise.race([lost, abortOf(interrupt.signal)]);
@@ -92,9 +95,15 @@ export async function runHolding(
       if (command.hasStarted) onStarted?.();
       const exitCode = await Promise.race([command.exitCode, lost]);
       if (exitCode !== undefined && hold.isHeld) return exitCode;
+      const { unkillable } = command;
+      if (unkillable !== undefined)
+        invocation.output.err(
+          `Warning: cannot kill another user's ${unkillable}. Put sudo before menagerie, and not inside the command.\n`,
+        );
       await command.stop(killAfterMs);
+      outcome =
+        unkillable === undefined ? " The command was stopped." : " The command may have run on without it.";
     }
-    const outcome = command === undefined ? "" : " The command was stopped.";
     const loss: LostError | undefined = hold.signal.reason;
     // The other reasons explain themselves.
     const cause = loss?.reason === "suspended" ? `suspended: ${loss.detail}` : loss?.reason;

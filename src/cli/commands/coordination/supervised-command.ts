@@ -13,6 +13,7 @@ import {
 import { CliError } from "../../frame/cli-error.ts";
 import type { Variables } from "../../installation/script-environment.ts";
 import { HANGUP_VARIABLE, stopSignals } from "../../process/end-on-signal.ts";
+import { isUnkillable } from "./other-users.ts";
 import { hasOurOutput, hasVariable } from "./process-traits.ts";
 import { startWatchdog } from "./watchdog.ts";
 
@@ -107,6 +108,13 @@ export class SupervisedCommand {
   /** Whether the program catches or ignores SIGHUP. */
   get handlesHangup(): boolean {
     return this.#child.pid !== undefined && hangupDisposition(this.#child.pid) !== "default";
+  }
+
+  /** Names the processes that belong to another user, if there are any. */
+  get unkillable(): string | undefined {
+    if (IS_WINDOWS || !this.hasStarted) return undefined;
+    const others = this.#processes().filter(({ pid }) => isUnkillable(pid));
+    return others.length === 0 ? undefined : describe(others);
   }
 
   /** Sends SIGTERM, and SIGKILL to whatever is left after `graceMs`. Resolves when all processes have ended. */
