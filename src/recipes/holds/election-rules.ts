@@ -2,9 +2,14 @@ import { MisuseError } from "../../client/index.ts";
 import type { Layout } from "../shared/argument-schemas.ts";
 import { type ContentionRules, nextLower } from "./contention.ts";
 
-/** The ends of the names that kazoo (`__lock__`) and Curator (`lock-`) give to the contenders for a lock. */
-const LOCK_NAME = /(?:__lock__|lock-)-?\d{10}$/;
+/** The ends of the names that Curator and kazoo give to the contenders for a lock or a leadership. */
+const CONTENDER_NAME = /(?:lock-|latch-|__READ__|__WRIT__|__lock__|__rlock__)-?\d{10}$/;
 const LATCH_NAME = /latch-\d{10}$/;
+
+/** All kinds of locks and elections wait in one queue, because a path could otherwise have a holder of each kind. */
+export function isContender(name: string): boolean {
+  return CONTENDER_NAME.test(name);
+}
 
 /** Returns the contention rules of a lock, which allow one holder at a time. */
 export function exclusiveRules(layout: Layout): ContentionRules {
@@ -12,14 +17,13 @@ export function exclusiveRules(layout: Layout): ContentionRules {
     layout,
     marker: layout === "curator" ? "lock-" : "__lock__",
     blockerOf: nextLower,
-    isContender: (name) => LOCK_NAME.test(name),
+    isContender,
   };
 }
 
 /**
  * Returns the rules of one candidate in an election. The znodes of a `LeaderLatch` have names of their own, whereas all
- * other candidates use the names of a lock. Both kinds wait in one queue, because a path could otherwise have two
- * leaders, one of each kind.
+ * other candidates use the names of a lock.
  * @param onMixture called once if the queue has both kinds
  */
 export function electionRules(kind: Layout | "latch", onMixture: (error: Error) => void): ContentionRules {
@@ -27,7 +31,6 @@ export function electionRules(kind: Layout | "latch", onMixture: (error: Error) 
   let isReported = false;
   return {
     ...own,
-    isContender: (name) => LOCK_NAME.test(name) || LATCH_NAME.test(name),
     onListed(names) {
       const latches = names.filter((name) => LATCH_NAME.test(name)).length;
       if (isReported || latches === 0 || latches === names.length) return;

@@ -71,7 +71,7 @@ export class Lock {
     this.#contention = new Contention(client, path, exclusiveRules(layout), data);
   }
 
-  /** @internal Returns a lock that takes part in an election, so that it also waits for a `LeaderLatch`. */
+  /** @internal Returns a lock that takes part in an election, and reports a mixture with a `LeaderLatch`. */
   static forElection(
     client: Client,
     path: string,

@@ -2,6 +2,7 @@ import { type Complete, checkNoSurplus, type Schema, typed } from "../../base/ar
 import type { Client } from "../../client/index.ts";
 import { parentOf } from "../../protocol/path.ts";
 import { Contention, type ContentionRules, contenderPrefix, nextLower } from "../holds/contention.ts";
+import { isContender } from "../holds/election-rules.ts";
 import { Hold } from "../holds/hold.ts";
 import { LostError } from "../holds/lost-error.ts";
 import { createOwned } from "../holds/owned-znode.ts";
@@ -18,7 +19,6 @@ const MARKERS = {
 
 const READER = /(?:__READ__|__rlock__)-?\d{10}$/;
 const SEQUENCE = /-?\d{10}$/;
-const WRITER = /(?:__WRIT__|__lock__)-?\d{10}$/;
 
 const aHold: Schema<Hold> = typed("the Hold returned by acquireWrite", (value) => value instanceof Hold);
 
@@ -98,7 +98,7 @@ export class ReadWriteLock {
 
   #lowerWriter(own: string, sorted: readonly string[]): string | undefined {
     const lower = sorted.slice(0, sorted.indexOf(own));
-    return lower.findLast((name) => WRITER.test(name));
+    return lower.findLast((name) => !READER.test(name));
   }
 
   async #acquire(
@@ -107,7 +107,6 @@ export class ReadWriteLock {
     options: WaitOptions,
   ): Promise<Hold> {
     const { layout, data, onSuspended } = this.#options;
-    const isContender = (name: string): boolean => READER.test(name) || WRITER.test(name);
     const rules = { layout, marker: MARKERS[layout][kind], blockerOf, isContender };
     const contention = new Contention(this.#client, this.path, rules, data);
     const deadline = new Deadline(`the ${kind} lock ${this.path}`, options);

@@ -76,7 +76,7 @@ scenario("the late release of a lost term leaves the next term alone", async (a)
 
 scenario("a leader reports a later candidate of the other kind, which may ignore it", async (a, b) => {
   await new a.recipes.LeaderLatch(a.zk, P).start().lead();
-  await new b.recipes.Lock(b.zk, P).acquire();
+  await b.zk.create(`${P}/_c_curator-lock-`, { mode: "ephemeral-sequential" });
   await a.sleep(100);
   expect(messagesOf(a)).toMatch(/^[^\n]*mixture[^\n]*$/);
 });

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { AbortedError, DeadlineError } from "../../../src/client/index.ts";
+import { AbortedError, type Client, DeadlineError } from "../../../src/client/index.ts";
 import {
   type Hold,
   LeaderLatch,
@@ -326,4 +326,28 @@ it("leader selectors lead in turn, one at a time", async () => {
   await Promise.all(runs);
   expect(terms.toSorted()).toEqual(["s0", "s1", "s2"].flatMap((id) => Array<string>(4).fill(id)));
   expect(await childCount(clients[0]!, "/select")).toBe(0);
+});
+
+describe.each(["curator", "kazoo"] as const)("holds of several kinds in the layout of %s", (layout) => {
+  const KINDS: Record<string, (zk: Client) => Promise<Hold>> = {
+    lock: (zk) => new Lock(zk, "/x", { layout }).acquire(),
+    reader: (zk) => new ReadWriteLock(zk, "/x", { layout }).acquireRead(),
+    writer: (zk) => new ReadWriteLock(zk, "/x", { layout }).acquireWrite(),
+    latch: (zk) => new LeaderLatch(zk, "/x", { onWarning() {} }).start().lead(),
+  };
+  const pairs = Object.keys(KINDS).flatMap((first) =>
+    Object.keys(KINDS).flatMap((second) => (first === second ? [] : [[first, second]])),
+  );
+
+  it.each(pairs)("a %s makes a %s wait", async (first, second) => {
+    await using world = await RecipeWorld.start();
+    const [holder, waiter] = await Promise.all([world.client(), world.client()]);
+    const held = await KINDS[first]!(holder);
+    const waiting = KINDS[second]!(waiter).then(() => waiter.exists(held.path));
+    await eventually(async () => (await childCount(waiter, "/x")) === 2);
+    // A contender lists the queue directly after its create, so these requests follow its decision.
+    for (let turn = 0; turn < 3; turn++) await waiter.sync("/");
+    await holder.close();
+    expect(await waiting).toBeNull();
+  });
 });
