@@ -11,7 +11,7 @@ import type { Client } from "../../client/index.ts";
 import { counterOf, trailingSequence } from "../../protocol/counter-marker.ts";
 import { nameOf, parentOf } from "../../protocol/path.ts";
 import { DELETION_PAUSE_MS, DeletionGuard, type PendingChanges } from "./deletion-guard.ts";
-import { type DirectoryUpdate, DirectoryWriter } from "./directory-writer.ts";
+import { type DirectoryUpdate, DirectoryWriter, type WriterOptions } from "./directory-writer.ts";
 import { type FileLayout, fileLayout } from "./file-layout.ts";
 import { DATA_FILE, fileKey, type NameRules } from "./file-names.ts";
 import { isNewTree, treeIdentity, withLostFiles } from "./lost-tree.ts";
@@ -21,9 +21,8 @@ import type { StateFolder } from "./state-folder.ts";
 /** How often all znodes and files are compared. Neither a new ACL nor a local edit fires a watch. */
 const FULL_CHECK_MS = 300_000;
 
-export interface DirectoryExportOptions {
+export interface DirectoryExportOptions extends WriterOptions {
   readonly signal: AbortSignal;
-  readonly onWarning: (text: string) => void;
 }
 
 /** Keeps a directory equal to a subtree. The caller holds the lock of the state folder. */
@@ -64,7 +63,7 @@ export class DirectoryExport {
     this.#state = state;
     this.#rules = rules;
     this.#manifest = manifest;
-    this.#writer = new DirectoryWriter(state, rules, manifest, options.onWarning);
+    this.#writer = new DirectoryWriter(state, rules, manifest, options);
     this.#mirror = new SubtreeMirror(client, root, this.watch);
     this.#options = options;
   }

@@ -25,21 +25,30 @@ export interface DirectoryUpdate {
   readonly deleted: number;
 }
 
+export interface WriterOptions {
+  readonly onWarning: (text: string) => void;
+  /** The ensemble may then admit nobody without credentials, so `world:anyone` need not include the machine's users. */
+  readonly hasCredentials?: boolean | undefined;
+}
+
 /** Makes a directory match a layout. It deletes only what its manifest lists, and follows no symbolic link. */
 export class DirectoryWriter {
   readonly #state: StateFolder;
   readonly #rules: NameRules;
   readonly #manifest: Manifest;
   readonly #onWarning: (text: string) => void;
+  /** The permissions that a new file or folder can get if everyone may read its znode. */
+  readonly #publicMask: number;
   readonly #hashes = new WeakMap<Uint8Array, string>();
   /** What was at each path before the current update. */
   readonly #stats = new Map<string, Promise<Stats | undefined>>();
 
-  constructor(state: StateFolder, rules: NameRules, manifest: Manifest, onWarning: (text: string) => void) {
+  constructor(state: StateFolder, rules: NameRules, manifest: Manifest, options: WriterOptions) {
     this.#state = state;
     this.#rules = rules;
     this.#manifest = manifest;
-    this.#onWarning = onWarning;
+    this.#onWarning = options.onWarning;
+    this.#publicMask = options.hasCredentials ? 0o770 : 0o777;
   }
 
   /** What the export has written at a path. */
@@ -136,7 +145,7 @@ export class DirectoryWriter {
       mode: keptMode(old, isPublic),
       copyAcl: hasAcls ? copyAcl.bind(undefined, old.file) : undefined,
     };
-    await stageFile(temporary, data!, { mode: isPublic ? 0o644 : 0o600, like });
+    await stageFile(temporary, data!, { mode: isPublic ? 0o644 & this.#publicMask : 0o600, like });
     const now = old && (await lstat(temporary));
     if (now?.uid !== old?.uid || now?.gid !== old?.gid)
       this.#onWarning(
@@ -217,8 +226,12 @@ export class DirectoryWriter {
     if (await this.#isOwn(path, stats))
       return this.#isRecorded(path, entry) && (entry.isPublic || (stats.mode & WORLD_READABLE) === 0);
     // An existing folder keeps its mode, and is never deleted.
-    if (!isFolder) this.#onWarning(`Replacing ${file}, whose content the export has not written.`);
-    return isFolder;
+    if (isFolder) return true;
+    if (stats.size === 0 || (await readFile(file)).equals(entry.data)) return false;
+    if (!this.#manifest.entries.has(path))
+      throw new ActionError(`${file} is not a file of this export, which does not replace it. Move it away.`);
+    this.#onWarning(`Replacing ${file}, whose content the export has not written.`);
+    return false;
   }
 
   async #publish(
@@ -236,7 +249,7 @@ export class DirectoryWriter {
       changedFolders.add(parentOf(path)!);
       if (data !== null) await rename(staged.get(path)!, file);
       else {
-        await mkdir(file, { recursive: true, mode: isPublic ? 0o755 : 0o700 });
+        await mkdir(file, { recursive: true, mode: isPublic ? 0o755 & this.#publicMask : 0o700 });
         const stats = await lstat(file);
         if (keptMode(stats, isPublic) !== stats.mode) await chmod(file, keptMode(stats, isPublic));
       }

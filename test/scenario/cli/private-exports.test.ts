@@ -1,9 +1,18 @@
 import { execFile } from "node:child_process";
-import { chmodSync, existsSync, lstatSync, readdirSync, readFileSync, statSync, symlinkSync } from "node:fs";
+import {
+  chmodSync,
+  existsSync,
+  lstatSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+} from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { expect, test } from "vitest";
-import { directoryWith } from "../../support/cli/directories.ts";
+import { expect, onTestFinished, test } from "vitest";
+import { directoryWith, filesIn } from "../../support/cli/directories.ts";
 import { runMenagerie } from "../../support/cli/run-menagerie.ts";
 import { actionWorld } from "../../support/clients/action-world.ts";
 
@@ -59,4 +68,30 @@ test("an export with hidden password hashes writes nothing", async () => {
   const file = join(directoryWith(), "export");
   expect(await menagerie("export", root, file)).toMatchObject({ code: 1 });
   expect(existsSync(file)).toBe(false);
+});
+
+test("a directory export replaces no foreign content, but takes over an empty or equal file", async () => {
+  const root = await world.plant("/empty", "/equal", "/other");
+  const directory = directoryWith({ empty: "", equal: "/equal", other: "by hand" });
+  const exported = () => menagerie("export", root, "--dir", directory);
+  expect(await exported()).toMatchObject({ code: 1, err: expect.stringMatching(/other .*Move it away/) });
+  expect(filesIn(directory)).toEqual({ empty: "", equal: "/equal", other: "by hand" });
+  rmSync(join(directory, "other"));
+  expect(await exported()).toMatchObject({ code: 0, err: "" });
+  expect(filesIn(directory)).toEqual({ empty: "/empty", equal: "/equal", other: "/other" });
+});
+
+test("what is exported with credentials is not world-readable, unless the file was so before", async () => {
+  const umask = process.umask(0o022);
+  onTestFinished(() => void process.umask(umask));
+  const root = await world.plant("/old");
+  const directory = directoryWith();
+  await menagerie("export", root, "--dir", directory);
+  await world.zk.set(`${root}/old`, "changed");
+  await world.zk.createAll(`${root}/folder/new`, { data: "new" });
+  expect(await menagerie("export", root, "--dir", directory, "--auth", "ann:s3cr3t")).toMatchObject({
+    code: 0,
+  });
+  const modes = ["old", "folder", "folder/new"].map((path) => modeOf(join(directory, path)));
+  expect(modes).toEqual([0o644, 0o750, 0o640]);
 });

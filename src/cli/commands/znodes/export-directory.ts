@@ -8,6 +8,7 @@ import { DirectoryExport } from "../../directory/directory-export.ts";
 import type { DirectoryUpdate } from "../../directory/directory-writer.ts";
 import { StateFolder } from "../../directory/state-folder.ts";
 import { CliError, CliExit } from "../../frame/cli-error.ts";
+import { connectOptionsOf } from "../../frame/connection.ts";
 import type { Invocation } from "../../frame/definition.ts";
 import type { SessionFlags } from "../../frame/flags.ts";
 import { checkPath } from "../../frame/path-check.ts";
@@ -47,6 +48,8 @@ function exportLocked(
 ): Promise<number> {
   const { dir, watch } = invocation.flags;
   const onWarning = (text: string): void => warn(invocation, text);
+  const { auth = [], sasl, tls } = connectOptionsOf(invocation.flags, invocation.variables);
+  const hasCredentials = Boolean(auth.length > 0 || sasl || tls?.cert || tls?.keyStore);
   const report = (exporter: DirectoryExport, counts: DirectoryUpdate | undefined): boolean => {
     if (counts === undefined) return false;
     printResult(invocation, { path, dir, ...counts, omitted: exporter.omissions.size }, [
@@ -56,11 +59,11 @@ function exportLocked(
   };
   if (watch)
     return withFollowSession(invocation, async ({ client, signal, follow }) => {
-      const exporter = await DirectoryExport.open(client, path, state, { signal, onWarning });
+      const exporter = await DirectoryExport.open(client, path, state, { signal, onWarning, hasCredentials });
       await follow(exporter.watch, async () => report(exporter, await exporter.update()));
     });
   return withSession(invocation, async ({ client, signal }) => {
-    const exporter = await DirectoryExport.open(client, path, state, { signal, onWarning });
+    const exporter = await DirectoryExport.open(client, path, state, { signal, onWarning, hasCredentials });
     report(exporter, await exporter.updateCompletely());
     const { lost, lostCounters, omissions } = exporter;
     if (lostCounters.length > 0)

@@ -27,7 +27,7 @@ async function exported(files: Files) {
   await state.create();
   const rules = await state.prepare();
   const manifest = () => state.readManifest(rules);
-  const restart = async () => new DirectoryWriter(state, rules, await manifest(), () => {});
+  const restart = async () => new DirectoryWriter(state, rules, await manifest(), { onWarning() {} });
   const writer = await restart();
   await writer.update(layoutOf(files), true);
   return { directory, state, writer, manifest, restart };

@@ -52,7 +52,7 @@ test("files that were edited or removed do not count as deleted", async () => {
 test("the state and a restricted folder are private from their creation", async () => {
   const state = new StateFolder(directoryWith(), "/");
   await state.create();
-  const writer = new DirectoryWriter(state, RULES, await state.readManifest(RULES), () => {});
+  const writer = new DirectoryWriter(state, RULES, await state.readManifest(RULES), { onWarning() {} });
   replace(fs.promises, "chmod", async () => {});
   await writer.update(
     {
