@@ -10,6 +10,7 @@ import {
   type Stat,
   type WriteOp,
 } from "../../client/index.ts";
+import { counterOf } from "../../protocol/counter-marker.ts";
 import { QUOTA_PATH } from "../../protocol/path.ts";
 import { isMasked } from "../acl-entry.ts";
 import { PostconditionError } from "../action-error.ts";
@@ -101,6 +102,7 @@ async function compare(client: Client, znode: ExportedZnode, earlier: AclResult)
       quotaText,
       ...(data?.length === 0 && isParent(stat) && { isEmptyParent: true }),
       ...(!stat.ephemeralOwner.isZero() && { isEphemeral: true }),
+      ...(counterOf(stat) > stat.numChildren && { usedNumbers: counterOf(stat) }),
     };
   } catch (error) {
     return unavailable(error);

@@ -13,16 +13,14 @@ const SEQUENCE_END = 1_000_000_000;
 export function countersFor(
   paths: readonly string[],
   recorded: ReadonlyMap<string, number> = new Map(),
-): { raises: ImportWrite[]; sequenced: Set<string>; tooHigh: string[] } {
+): { raises: ImportWrite[]; tooHigh: string[] } {
   const counters = new Map(recorded);
   const tooHigh = new Set<string>();
-  const sequenced = new Set<string>();
   const children = new Map<string, number>();
   for (const path of paths) {
     const parent = parentOf(path)!;
     const sequence = trailingSequence(path);
     children.set(parent, (children.get(parent) ?? 0) + 1);
-    if (sequence !== undefined) sequenced.add(parent);
     if (sequence === undefined || sequence < (counters.get(parent) ?? 0)) continue;
     if (sequence >= SEQUENCE_END) tooHigh.add(parent);
     else counters.set(parent, sequence + 1);
@@ -31,5 +29,5 @@ export function countersFor(
   const raises = [...counters].flatMap(([path, counter]) =>
     counter > (children.get(path) ?? 0) ? { path, counter } : [],
   );
-  return { raises, sequenced, tooHigh: [...tooHigh] };
+  return { raises, tooHigh: [...tooHigh] };
 }

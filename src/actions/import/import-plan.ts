@@ -37,6 +37,8 @@ export interface ImportOptions {
   readonly raisesOnlyWithWrites?: boolean | undefined;
   /** Whether the data of an existing znode counts as equal although its bytes differ. */
   readonly acceptsData?: ((path: string, found: Exclude<Existing, string>) => boolean) | undefined;
+  /** A dry run lists the finished jobs that the import would reject. */
+  readonly dryRun?: boolean | undefined;
   readonly signal: AbortSignal;
 }
 
@@ -50,8 +52,6 @@ export interface ImportPlan extends Pick<ImportOptions, "acceptsData" | "require
   readonly kept?: readonly string[];
   /** The sequence counters to raise after the writes. */
   readonly raises: readonly ImportWrite[];
-  /** The parents of sequential znodes. The import fails if the counter of one stays too low. */
-  readonly sequenced?: ReadonlySet<string>;
   /** The znodes that are checked in the end. */
   readonly expected?: readonly string[];
   /** Those of them whose data is checked too, by path. */
@@ -77,6 +77,7 @@ export async function planImport(
     requiresAll,
     acceptsData,
     raisesOnlyWithWrites,
+    dryRun,
     signal,
   }: ImportOptions,
 ): Promise<ImportPlan> {
@@ -95,8 +96,11 @@ export async function planImport(
       "the specified ACL would apply to nothing, because each znode of the source has its own. Change the ACLs in the source",
     );
   const writes: ImportWrite[] = [];
-  for await (const [ancestor, found] of inspect(target, ancestorsOf(root), signal))
+  const usedNumbers = new Map<string | undefined, number | undefined>();
+  for await (const [ancestor, found] of inspect(target, ancestorsOf(root), signal)) {
     if (found === "missing") writes.push(ancestor);
+    if (typeof found === "object") usedNumbers.set(ancestor.path, found.usedNumbers);
+  }
 
   const counts = { created: 0, updated: 0, unchanged: 0, kept: 0 };
   const otherAcls: string[] = [];
@@ -120,6 +124,7 @@ export async function planImport(
   const unchanged: { path: string; version: number }[] = [];
   for await (const [znode, found] of inspect(target, znodes, signal)) {
     if (typeof found === "object") storedAcls.set(znode.path, found.acl);
+    if (typeof found === "object" && found.usedNumbers) usedNumbers.set(znode.path, found.usedNumbers);
     if (found === "missing")
       znode.acl ??=
         defaultAcl === "inherited" ? inherited(znode.path, acls.get(parentOf(znode.path))) : defaultAcl;
@@ -173,6 +178,12 @@ export async function planImport(
   const jobs = writes.flatMap(({ path, version }) =>
     isRestore && version === undefined && trailingSequence(path) !== undefined ? path : [],
   );
+  const finished = jobs.filter((path) => trailingSequence(path)! < (usedNumbers.get(parentOf(path)) ?? 0));
+  if (finished.length > 0 && existing !== "overwrite" && !dryRun)
+    throw new ImportError(
+      `the destination has already used the sequence number of ${listed(finished)}, so a finished job would run again. Remove such znodes from the source, or create them by overwriting: --overwrite, or -f in the shell`,
+      "CONFLICT",
+    );
   if (jobs.length > 0)
     warnings.push(
       `This creates ${counted(jobs.length, "sequential znode")}: ${listed(jobs)}. Any job among them that has been finished since will run again`,
@@ -196,7 +207,7 @@ export async function planImport(
     if (counter && (mode !== "container" || parents.has(path))) recorded.set(path, counter);
   }
   for (const path of ephemerals) recorded.delete(path);
-  const { raises, sequenced, tooHigh } = countersFor(
+  const { raises, tooHigh } = countersFor(
     znodes.map(({ path }) => path),
     recorded,
   );
@@ -204,7 +215,7 @@ export async function planImport(
     warnings.push(
       `Names that end in 1000000000 or more are not taken for sequence numbers, so new sequential children of ${listed(tooHigh)} may sort before them`,
     );
-  return { ...plan, raises, sequenced };
+  return { ...plan, raises };
 }
 
 /** Existing znodes would make the result differ from the source, and the caller has not said which side wins. */
@@ -292,7 +303,7 @@ export async function* applyImport(
   plan: ImportPlan,
   signal: AbortSignal,
 ): AsyncIterable<number> {
-  const { writes, raises, warnings } = plan;
+  const { writes, raises } = plan;
   let done = 0;
   for (const batch of levelsOf(writes).flatMap((level) => batchesFor(target, level))) {
     signal.throwIfAborted();
@@ -304,17 +315,11 @@ export async function* applyImport(
     signal.throwIfAborted();
     tooLow.push(...(await target.write(batch, signal)));
   }
-  const remedy =
-    "That needs the permissions READ, CREATE and DELETE there and room in its quota, and for a large counter ADMIN and a Menagerie leader";
-  const misordered = tooLow.filter((path) => plan.sequenced?.has(path));
-  if (misordered.length > 0)
-    throw new ActionError(
-      `The sequence counter of ${listed(misordered)} could not be raised, so new sequential children would sort before the imported ones or collide with them. ${remedy}.`,
-      "CONFLICT",
-    );
   if (tooLow.length > 0)
-    warnings.push(
-      `The sequence counter of ${listed(tooLow)} could not be raised, so it may repeat numbers. ${remedy}`,
+    throw new ActionError(
+      `The sequence counter of ${listed(tooLow)} could not be raised, so new sequential children would repeat earlier numbers. ` +
+        "That needs the permissions READ, CREATE and DELETE there and room in its quota, and for a large counter ADMIN and a Menagerie leader.",
+      "CONFLICT",
     );
   await verifyImport(target, plan, signal);
 }

@@ -19,6 +19,8 @@ export type Existing =
       readonly isEphemeral?: true | undefined;
       /** Whether it has no data, and has or has had children. */
       readonly isEmptyParent?: true | undefined;
+      /** Its sequence counter, if any child has been deleted. */
+      readonly usedNumbers?: number | undefined;
       /** The data, for a znode of the quota tree. */
       readonly quotaText?: string | undefined;
     };

@@ -138,7 +138,7 @@ test.each([
   ["ZKSN\0\0\0\x02\xff", 1, "accepted formats"],
   ['{"/a":"text"}', 1, "accepted formats"],
   [exportOf({ counter: -1 }), 1, "counter must be"],
-  [exportOf({ counter: 9, acl: ["world:anyone:r"] }), 0, "could not be raised"],
+  [exportOf({ counter: 9, acl: ["world:anyone:r"] }), 1, "could not be raised"],
   ['{"/a":{"content":""}}', 0, "records no sequence counters"],
 ])("the import of %j exits with %i, and says %j", async (text, code, message) => {
   const file = join(directoryWith({ file: text }), "file");

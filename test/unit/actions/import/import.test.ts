@@ -247,7 +247,6 @@ describe("a sequence counter", () => {
   test("follows the highest number below a billion", () => {
     expect(countersFor(["/a/0999999999", "/a/0000000001", "/b/1000000000"])).toEqual({
       raises: [{ path: "/a", counter: 1_000_000_000 }],
-      sequenced: new Set(["/a", "/b"]),
       tooHigh: ["/b"],
     });
   });
@@ -408,3 +407,27 @@ test.each([true, false])(
     });
   },
 );
+
+test.each(["reject", "keep"] as const)(
+  "a job that the queue has deleted does not return (%s)",
+  async (existing) => {
+    const root = await world.plant("/entry-0000000000", "/entry-0000000001");
+    await world.zk.delete(`${root}/entry-0000000000`);
+    const znodes = ["", "/entry-0000000000", "/entry-0000000001"].map((path) => ({ path, data: path }));
+    await expect(run(world.zk, root, znodes, { existing })).rejects.toThrow(
+      /entry-0000000000.*would run again/,
+    );
+    await run(world.zk, root, znodes, { existing, dryRun: true });
+    expect(await world.size(root)).toBe(2);
+    await run(world.zk, root, znodes, { existing: "overwrite" });
+    expect(await world.size(root)).toBe(3);
+  },
+);
+
+test("an import fails if the counter of a znode without children stays too low", async () => {
+  const root = await world.plant();
+  const znodes = [{ path: "", data: null, acl: ["world:anyone:r"], counter: 7 }];
+  await expect(run(world.zk, `${root}/ids`, znodes)).rejects.toMatchObject({
+    cause: { message: expect.stringMatching(/counter of \S+ids could not be raised/) },
+  });
+});
