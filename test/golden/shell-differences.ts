@@ -97,6 +97,18 @@ export const DIFFERENCES: readonly ShellDifference[] = [
       err: ["KeeperErrorCode = ConnectionLoss for /", REJECTED],
     },
   },
+  ...(
+    [
+      ["T1", "create /acl2 x digest:u:h:cdrwa"],
+      ["T4", "setAcl /p3 auth:ignored:r,digest:bob:hash=:cdrwa"],
+      ["T4", "create /locked x digest:bob:xyz=:cdrwa"],
+    ] as const
+  ).map((at) => ({
+    at,
+    why: "a digest's hash must have the form of one",
+    instead: at[1].replace(/:[^:]+:cdrwa$/, `:${"A".repeat(27)}=:cdrwa`),
+    ours: {},
+  })),
   { at: ["T4", "stat /locked"], why: SERVER, ours: { out: [], err: ["Insufficient permission : /locked"] } },
   {
     at: ["T4", "getAcl /dig"],

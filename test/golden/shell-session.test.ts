@@ -520,3 +520,13 @@ describe("linearizable reads", () => {
     },
   );
 });
+
+it.each(["create /t/new x", "setAcl /t", "setAcl -R /t"])(
+  "%s refuses a password in place of a digest's hash",
+  async (line) => {
+    await plant({ "/t": null });
+    const { err, exitCode } = await call([...line.split(" "), "digest:bob:secret:cdrwa"]);
+    expect([exitCode, err[0]]).toEqual([1, expect.stringContaining("needs a hash and not the password")]);
+    expect((await zk.children("/t")).children).toEqual([]);
+  },
+);

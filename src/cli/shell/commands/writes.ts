@@ -2,7 +2,7 @@
 
 import { ActionError, listed } from "../../../actions/action-error.ts";
 import { deleteSubtree } from "../../../actions/delete.ts";
-import { writeAcls } from "../../../actions/set-acl.ts";
+import { checkedTypedAcl, writeAcls } from "../../../actions/set-acl.ts";
 import { levelOrder, walk } from "../../../actions/walk/walk.ts";
 import { OPEN_ACL } from "../../../client/acl.ts";
 import type { CreateMode } from "../../../client/call-options.ts";
@@ -61,6 +61,7 @@ export const create: ShellCommand = {
     const acl = aclText === undefined ? OPEN_ACL : readAcl(aclText, context.err);
     checkPath(path, args.has("s") ? "sequential" : "path");
     rejectEmptyAcl(acl, context);
+    checkedTypedAcl(acl, path);
     try {
       const created = await context.client.create(path, { data, mode, acl, ttlMs });
       context.err(`Created ${created.path}`);
@@ -159,6 +160,7 @@ export const setAcl: ShellCommand = {
     const aversion = readVersion(args.value("v"));
     checkPath(path);
     if (acl.length === 0) throw new CliError(errorText("INVALIDACL", "null"), CliExit.failed, "INVALIDACL");
+    checkedTypedAcl(acl, path);
     if (args.has("R")) return setOnAll(path, acl, aversion, context);
     const stat = await context.client.setAcl(path, acl, { aversion });
     if (args.has("s")) for (const line of statLines(stat)) context.out(line);
