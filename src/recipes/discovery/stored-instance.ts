@@ -36,6 +36,15 @@ export function withEdits(wanted: Data, found: Data): Data {
   }
 }
 
+/** Whether the data is that of a disabled instance. */
+export function isDisabled(found: Data): boolean {
+  try {
+    return parseLeniently(textOf(found)).enabled === false;
+  } catch {
+    return false;
+  }
+}
+
 /** Returns the stored JSON with the fields that an update sets. Within the payload, it applies only the differences. */
 export function withUpdate(stored: Data, update: InstanceUpdate): string {
   const [members, before, after] = [
