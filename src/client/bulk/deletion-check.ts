@@ -1,7 +1,8 @@
 import { batches } from "../../base/batches.ts";
 import type { ScanPosition } from "../../protocol/children-scan.ts";
-import { isCode } from "../../protocol/is-code.ts";
-import { childOf, parentOf, ZOOKEEPER_PATH } from "../../protocol/path.ts";
+import { INSPECTIONS, type SubtreePolicy } from "../../protocol/inspection.ts";
+import { ignoreCode, isCode } from "../../protocol/is-code.ts";
+import { childOf, parentOf, pathAndAncestors, withoutChroot, ZOOKEEPER_PATH } from "../../protocol/path.ts";
 import { TRIAL_END } from "../../protocol/trial.ts";
 import { formatAcl, Perms } from "../acl.ts";
 import type { BasicCalls, CallContext } from "../call-context.ts";
@@ -64,7 +65,7 @@ export async function checkDeletion(
       await permissions.require(childOf(path, list.children[0]!));
     });
   };
-  await visit([root]);
+  await Promise.all([visit([root]), permissions.requireRules(root)]);
   await permissions.require(root);
   while (next.length > 0) {
     levels.push(next);
@@ -152,6 +153,22 @@ class DeletePermissions {
     const key = await this.#ruleFor(path);
     if (key === "open" || (key !== undefined && this.#allowedAcls.has(key))) return;
     if ((await this.probe(path)) !== "NONODE" && key !== undefined) this.#allowedAcls.add(key);
+  }
+
+  /** Rules apply whatever the ACLs say. @throws KeeperError if one forbids deleting a part of the subtree */
+  async requireRules(root: string): Promise<void> {
+    const client = this.#client;
+    const absent = ignoreCode("NONODE", "NOAUTH");
+    const reply = await client.get(childOf(root, INSPECTIONS.policies), this.#options).catch(absent);
+    // A real znode with that name has a czxid.
+    if (reply?.stat.czxid !== 0) return;
+    const policies: SubtreePolicy[] = JSON.parse(new TextDecoder().decode(reply.data!));
+    for (const { top, deniesWrites } of policies) {
+      // A rule above the root denies the first delete, and the listings meet the znodes that may not be read.
+      if (!deniesWrites || !pathAndAncestors(top).includes(withChroot(client.chroot, root))) continue;
+      const path = withoutChroot(top, client.chroot);
+      if (await client.exists(path, this.#options).catch(absent)) await this.probe(path);
+    }
   }
 
   /** Tries a delete. @throws KeeperError if it would fail for another reason than those returned */

@@ -67,7 +67,8 @@ test("a check before a deletion adds up the pages of a scan", async () => {
   const submit = vi.fn(async (_call: Call) => ({
     data: Buffer.from(JSON.stringify(scans.shift())),
   }));
-  const client = { chroot: "", getAcl: async () => ({ acl: OPEN_ACL }) };
+  const get = () => Promise.reject(keeperError("NONODE", "/p", "getData"));
+  const client = { chroot: "", get, getAcl: async () => ({ acl: OPEN_ACL }) };
   const context = callContext({
     client,
     dispatcher: { submit },
