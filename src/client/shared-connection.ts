@@ -1,4 +1,5 @@
 import { Emitter } from "../base/emitter.ts";
+import type { OfferCache } from "./bulk/server-offer.ts";
 import { CallDispatcher, type DispatchContext } from "./call-dispatcher.ts";
 import { CallTracing } from "./call-tracing.ts";
 import type { OpenWatches } from "./calls/watch-calls.ts";
@@ -28,6 +29,7 @@ export class SharedConnection implements DispatchContext {
   readonly tracing: CallTracing;
   readonly retries: RetryPolicy;
   readonly updates: UpdateTurns;
+  readonly offers: OfferCache = {};
   readonly states: StateTracker;
   readonly sessions = new Emitter<Session>();
   readonly feeds: ClientFeeds;

@@ -8,9 +8,11 @@ import {
   type GuardedZnode,
   LIST_MANY,
   MULTI_IF_UNCHANGED,
+  PREFETCH_OFFER,
   SCAN_CHILDREN,
   type ScanPage,
   type ScanRequest,
+  SET_IF_UNCHANGED,
   type ZnodeIdentity,
 } from "../protocol/children-scan.ts";
 import { isCode } from "../protocol/is-code.ts";
@@ -25,7 +27,7 @@ import type {
   PageOptions,
 } from "./bulk/bulk-options.ts";
 import { listMany } from "./bulk/bulk-reads.ts";
-import { deleteUnchanged, multiIfUnchanged, scanChildren } from "./bulk/scan-calls.ts";
+import { deleteUnchanged, multiIfUnchanged, scanChildren, setIfUnchanged } from "./bulk/scan-calls.ts";
 import { ServerOffer } from "./bulk/server-offer.ts";
 import type { CallContext } from "./call-context.ts";
 import type { CallDispatcher } from "./call-dispatcher.ts";
@@ -70,7 +72,12 @@ export abstract class ZnodeMethods extends SessionMethods {
     const { shared, dispatcher } = scope as ClientScope;
     const { machine, options, ports, updates } = shared;
     this.#dispatcher = dispatcher;
-    const offer = new ServerOffer(dispatcher, () => machine.sendingLink, options.replyBytesMax);
+    const offer = new ServerOffer(
+      dispatcher,
+      () => machine.sendingLink,
+      options.replyBytesMax,
+      shared.offers,
+    );
     this.#context = { client: this, dispatcher, offer, ports, updates, settings: options };
   }
 
@@ -223,7 +230,7 @@ export abstract class ZnodeMethods extends SessionMethods {
   }
 
   /**
-   * Deletes a znode and all its descendants. It first checks that their ACLs allow that, and otherwise
+   * Deletes a znode and all its descendants. It first checks that their ACLs and the rules allow that, and otherwise
    * deletes nothing. A subtree of more than `batchSize` znodes takes several txns, so its deletion is not atomic.
    * @throws KeeperError NONODE, NOAUTH, NOTEMPTY (other clients keep creating children)
    * @throws MisuseError if `path` is "/"
@@ -367,6 +374,16 @@ export abstract class ZnodeMethods extends SessionMethods {
     znodes: readonly ZnodeIdentity[],
   ): Promise<{ results: WriteResults<readonly WriteOp[]> } | undefined> {
     return multiIfUnchanged(this.#context, operations, znodes, {});
+  }
+
+  /** @internal */
+  [PREFETCH_OFFER](): void {
+    this.#context.offer.prefetch();
+  }
+
+  /** @internal */
+  [SET_IF_UNCHANGED](path: string, data: Data, stat: Stat, options: CallOptions): Promise<Stat> {
+    return setIfUnchanged(this.#context, path, data, stat, options);
   }
 
   /** Resolves with the number of znodes below `path`, at any depth. Requires ZooKeeper 3.6 or later. */

@@ -8,6 +8,9 @@ export const SCAN_CHILDREN: unique symbol = Symbol("scanChildren");
 export const DELETE_UNCHANGED: unique symbol = Symbol("deleteUnchanged");
 export const DELETE_ALL_IF_SAME: unique symbol = Symbol("deleteAllIfSame");
 export const MULTI_IF_UNCHANGED: unique symbol = Symbol("multiIfUnchanged");
+/** The keys of the client's internal methods for the updates of recipes. */
+export const PREFETCH_OFFER: unique symbol = Symbol("prefetchOffer");
+export const SET_IF_UNCHANGED: unique symbol = Symbol("setIfUnchanged");
 
 /** A server adds up a child's subtree if it has at most this many znodes. Otherwise the client descends into it. */
 export const SUMMED_ZNODES_MAX = 256;

@@ -1,4 +1,5 @@
-// The requests behind `du`, `find` and guarded deletions. They are not part of the public client.
+// The requests behind `du`, `find`, guarded deletions and updates. They are not part of the public client.
+import type { Data } from "../../protocol/argument-schemas.ts";
 import type { BulkMultiOp } from "../../protocol/bulk-multi.ts";
 import {
   type GuardedZnode,
@@ -11,10 +12,12 @@ import { isCode } from "../../protocol/is-code.ts";
 import type { MultiResult } from "../../protocol/multi.ts";
 import { OpCode } from "../../protocol/opcode.ts";
 import { withoutChroot } from "../../protocol/path.ts";
+import type { Stat } from "../../protocol/records/data.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
 import type { CallContext } from "../call-context.ts";
 import type { CallOptions } from "../call-options.ts";
 import { withChroot } from "../client-paths.ts";
+import { KeeperError } from "../errors.ts";
 import { Call } from "../machine/call.ts";
 import type { WriteResult } from "../multi-op.ts";
 import { wireOp, writeResults } from "../multi-op.ts";
@@ -64,6 +67,29 @@ export async function deleteUnchanged(
 ): Promise<Zxid | undefined> {
   const deletes = znodes.map(({ path, version }) => op.delete(path, { version }));
   return (await multiIfUnchanged(context, [...deletes, ...writes], znodes, options))?.zxid;
+}
+
+/**
+ * Like a `set` with a version, but it also fails with BADVERSION if the znode has been created again since the read.
+ * A server without checkStat compares only the version. Prefetch the offer with the read, to save a round trip.
+ */
+export async function setIfUnchanged(
+  context: CallContext,
+  path: string,
+  data: Data,
+  { czxid, version }: Pick<Stat, "czxid" | "version">,
+  options: CallOptions,
+): Promise<Stat> {
+  const compared = [{ path, czxid, version, aversion: -1 }];
+  const reply = await multiIfUnchanged(context, [op.set(path, data)], compared, options).catch((error) => {
+    if (!(error instanceof KeeperError)) throw error;
+    const { code, codeNumber, zxid } = error;
+    throw error.index === undefined
+      ? error
+      : new KeeperError({ code, codeNumber, zxid, path, op: "setData" });
+  });
+  const result = reply?.results[0];
+  return result?.type === "set" ? result.stat : context.client.set(path, data, { ...options, version });
 }
 
 /**

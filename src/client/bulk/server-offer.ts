@@ -10,6 +10,12 @@ import type { GetResult } from "../types.ts";
 /** Stands for the reply of a call that was not executed, because the server does not offer its operation. */
 export const NOT_OFFERED: unique symbol = Symbol("not offered");
 
+/** What a client and its views have learnt of the server's offer. */
+export interface OfferCache {
+  known?: { readonly link: number; readonly opcodes: ReadonlySet<number> };
+  prefetchedLink?: number;
+}
+
 /**
  * Sends bulk operations only on a connection whose server has offered them. Apache would close the connection, and the
  * next server may be of another kind, so each connection is queried again and such a call never waits for a connection.
@@ -18,11 +24,16 @@ export class ServerOffer {
   readonly #dispatcher: CallDispatcher;
   readonly #sendingLink: () => number | undefined;
   readonly #path: string;
-  #known: { readonly link: number; readonly opcodes: ReadonlySet<number> } | undefined;
-  #prefetchedLink: number | undefined;
+  readonly #cache: OfferCache;
 
   /** @param sendingLink identifies the connection on which a call would be sent at once, if there is one */
-  constructor(dispatcher: CallDispatcher, sendingLink: () => number | undefined, replyBytesMax: number) {
+  constructor(
+    dispatcher: CallDispatcher,
+    sendingLink: () => number | undefined,
+    replyBytesMax: number,
+    cache: OfferCache = {},
+  ) {
+    this.#cache = cache;
     this.#dispatcher = dispatcher;
     this.#sendingLink = sendingLink;
     this.#path = OFFER_PATH_PREFIX + replyBytesMax;
@@ -34,12 +45,12 @@ export class ServerOffer {
   }
 
   /** Starts to query the server if that has not happened on this connection. */
-  prefetch(): void {
+  prefetch(options: CallOptions = {}): void {
     const link = this.#sendingLink();
-    if (link === undefined || link === this.#prefetchedLink || this.#current !== undefined) return;
-    this.#prefetchedLink = link;
+    if (link === undefined || link === this.#cache.prefetchedLink || this.#current !== undefined) return;
+    this.#cache.prefetchedLink = link;
     // After a failure the ordinary operations are used.
-    this.#query({}).catch(() => {});
+    this.#query(options).catch(() => {});
   }
 
   /** Like {@link has}, but queries the server if necessary. */
@@ -64,20 +75,23 @@ export class ServerOffer {
   async #submitOnce<T>(call: Call, options: CallOptions, opcode: number): Promise<T | typeof NOT_OFFERED> {
     while (this.#current === undefined) await this.#query(options);
     if (!this.has(opcode)) return NOT_OFFERED;
-    const known = this.#known!;
+    const known = this.#cache.known!;
     try {
       return await this.#dispatcher.submit<T>(call, options);
     } catch (error) {
       if (!isCode(error, "UNIMPLEMENTED")) throw error;
       // The server now follows a leader that does not know the operation.
-      if (this.#known === known)
-        this.#known = { ...known, opcodes: new Set([...known.opcodes].filter((other) => other !== opcode)) };
+      if (this.#cache.known === known)
+        this.#cache.known = {
+          ...known,
+          opcodes: new Set([...known.opcodes].filter((other) => other !== opcode)),
+        };
       return NOT_OFFERED;
     }
   }
 
   get #current(): ReadonlySet<number> | undefined {
-    const known = this.#known;
+    const known = this.#cache.known;
     return known !== undefined && known.link === this.#sendingLink() ? known.opcodes : undefined;
   }
 
@@ -91,6 +105,6 @@ export class ServerOffer {
     } catch (error) {
       if (!(error instanceof KeeperError) || error.retryable) throw error;
     }
-    if (link !== undefined) this.#known = { link, opcodes: decodeOffer(data) };
+    if (link !== undefined) this.#cache.known = { link, opcodes: decodeOffer(data) };
   }
 }

@@ -1,7 +1,8 @@
 import { InvalidDataError } from "../../base/values/invalid-data-error.ts";
 import { isCode } from "../../protocol/is-code.ts";
 import type { Stat } from "../../protocol/records/data.ts";
-import type { BasicCalls, CallContext } from "../call-context.ts";
+import { setIfUnchanged } from "../bulk/scan-calls.ts";
+import type { CallContext } from "../call-context.ts";
 import type { CallOptions } from "../call-options.ts";
 import { asCall, attributeError } from "../call-site.ts";
 import { withChroot } from "../client-paths.ts";
@@ -40,10 +41,11 @@ export async function compareAndSet<T>(
 }
 
 async function repeatUntilWritten<T>(
-  { client, ports, settings }: CallContext,
+  context: CallContext,
   turn: Turn,
   { method, path, next, mayCreate, parents, attemptsMax, deadlineMs, signal, retry }: CompareAndSet<T>,
 ): Promise<{ value: T; stat: Stat }> {
+  const { client, ports, settings } = context;
   const { clock, timer, rng } = ports;
   const endMs = clock.now().elapsedMs + (deadlineMs ?? settings.requestDeadlineMs);
   const limits = (): CallOptions => {
@@ -56,7 +58,7 @@ async function repeatUntilWritten<T>(
   for (let attempt = 1; ; attempt++) {
     // Without a known conflict the read is sent at once, so that it keeps its place among the application's calls.
     if (attempt > 1 || turn.isContended) await turn.take(endMs - clock.now().elapsedMs, signal);
-    const current = await asCall(method, path, read(client, path, mayCreate, limits));
+    const current = await asCall(method, path, read(context, path, mayCreate, limits));
     const { value, text } = await turn
       .update(() => next(current?.data))
       .catch((error: unknown) => {
@@ -67,7 +69,7 @@ async function repeatUntilWritten<T>(
     try {
       if (current === undefined)
         return { value, stat: (await client.create(path, { data: text, parents, ...limits() })).stat };
-      return { value, stat: await client.set(path, text, { version: current.stat.version, ...limits() }) };
+      return { value, stat: await setIfUnchanged(context, path, text, current.stat, limits()) };
     } catch (error) {
       const conflicts = current === undefined ? ["NODEEXISTS"] : ["BADVERSION", "NONODE"];
       if (!isCode(error, ...conflicts) || attempt >= attemptsMax) {
@@ -81,13 +83,14 @@ async function repeatUntilWritten<T>(
 }
 
 async function read(
-  client: BasicCalls,
+  { client, offer }: CallContext,
   path: string,
   mayBeMissing: boolean,
   limits: () => CallOptions,
 ): Promise<GetResult | undefined> {
   for (;;) {
     try {
+      offer.prefetch(limits());
       return await client.get(path, limits());
     } catch (error) {
       if (mayBeMissing && isCode(error, "NONODE")) return undefined;

@@ -73,10 +73,16 @@ export class AtomicLong {
     bigint.check(expected, "AtomicLong.compareAndSet", "expected");
     bigint.check(value, "AtomicLong.compareAndSet", "value");
     const deadline = startDeadline(`setting ${this.path}`, options, "AtomicLong.compareAndSet");
-    for (;;) {
-      const found = await this.#value.get(deadline.options);
-      if (found.value !== expected) return false;
-      if (await this.#value.trySet(value, found.version, deadline.options)) return true;
+    const mismatch = Symbol("mismatch");
+    try {
+      await this.#value.update((found) => {
+        if (found !== expected) throw mismatch;
+        return value;
+      }, deadline.options);
+      return true;
+    } catch (error) {
+      if (error === mismatch) return false;
+      throw error;
     }
   }
 

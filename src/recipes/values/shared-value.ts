@@ -3,6 +3,7 @@ import { queueMicrotask } from "../../base/real-time.ts";
 import type { Updated } from "../../base/values/value-update.ts";
 import { type Client, type Data, type GetResult, MisuseError, type Stat } from "../../client/index.ts";
 import { version, znodeData } from "../../protocol/argument-schemas.ts";
+import { PREFETCH_OFFER, SET_IF_UNCHANGED } from "../../protocol/children-scan.ts";
 import { isCode } from "../../protocol/is-code.ts";
 import { checkClientAndPath, ownData } from "../shared/argument-schemas.ts";
 import { isJsonCodec, type ValueCodec } from "../shared/codecs.ts";
@@ -11,7 +12,7 @@ import { Deadline, startDeadline, type WaitOptions, withRollback } from "../shar
 import { followPath } from "../shared/followed-path.ts";
 import { Lifecycle, type Work } from "../shared/lifecycle.ts";
 import { ERRORS, type ErrorOptions } from "../shared/report.ts";
-import { isInterrupted, isSessionRenewed, outcomeOf, retryAcrossSessions } from "../shared/retry.ts";
+import { isInterrupted, outcomeOf, retryAcrossSessions } from "../shared/retry.ts";
 import { isSameWrite } from "../shared/same-write.ts";
 import {
   aCodec,
@@ -177,11 +178,12 @@ export class SharedValue<T = Uint8Array, Input = Uninferred<T>> implements Async
     deadline: Deadline,
   ): Promise<{ readonly before: Versioned<T>; readonly after: Versioned<T> }> {
     return retryConflicts(this.#client, this.path, deadline, async (onRead) => {
+      this.#client[PREFETCH_OFFER]();
       const found = await this.#load(deadline);
       const before = await deadline.until(this.#decoded(found.data, found.stat));
       onRead(before.version);
       const { data, value: output } = await deadline.until(next(before.value, found.data));
-      const stat = await this.#write(data, before.version, deadline);
+      const stat = await this.#write(data, found.stat, deadline);
       return typeof stat === "string"
         ? undefined
         : { before, after: { value: output, version: stat.version } };
@@ -305,16 +307,23 @@ export class SharedValue<T = Uint8Array, Input = Uninferred<T>> implements Async
     });
   }
 
-  /** Writes if the version matches. Resolves with the reason if the write certainly did not happen. */
-  async #write(data: Data, version: number, deadline: Deadline): Promise<Stat | "conflict" | "interrupted"> {
+  /** Writes if the znode is as expected. Resolves with the reason if the write certainly did not happen. */
+  async #write(
+    data: Data,
+    expected: Stat | number,
+    deadline: Deadline,
+  ): Promise<Stat | "conflict" | "interrupted"> {
+    const version = typeof expected === "number" ? expected : expected.version;
     try {
       return await sendWrite(this.#client, deadline, (call) =>
-        this.#client.set(this.path, data, { version, ...call }),
+        typeof expected === "number"
+          ? this.#client.set(this.path, data, { version, ...call })
+          : this.#client[SET_IF_UNCHANGED](this.path, data, expected, call),
       );
     } catch (error) {
       if (isCode(error, "BADVERSION", "NONODE")) return "conflict";
-      if (isSessionRenewed(this.#client, error) && outcomeOf(error) === "not-applied") return "interrupted";
       if (!isInterrupted(this.#client, error)) throw error;
+      if (outcomeOf(error) === "not-applied") return "interrupted";
       const read = () => latestStat(this.#client, this.path, deadline);
       const stat = await retryAcrossSessions(this.#client, read, deadline).catch(keepOutcomeOf(error));
       if (stat?.version === version) return "interrupted";

@@ -223,7 +223,8 @@ describe("an invalid argument is rejected by name, and nothing is sent", () => {
     const at = args.findIndex((arg) => arg.name === "options" && arg.takes.includes("null"));
     if (at < 0) return;
     // The first of these on a connection also queries the server's operations.
-    if (name === "createIfAbsent") zk.createIfAbsent("/a").catch(() => {});
+    if (["createIfAbsent", "updateText", "updateJson"].includes(name))
+      zk.createIfAbsent("/a").catch(() => {});
     ports.turn();
     const sent: number[] = [];
     for (const options of [undefined, null]) {

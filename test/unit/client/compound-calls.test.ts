@@ -2,7 +2,7 @@
 import { expect, vi } from "vitest";
 import { op, parseAcl } from "../../../src/client/index.ts";
 import { OpCode } from "../../../src/protocol/opcode.ts";
-import { collect } from "../../support/clients/action-world.ts";
+import { collect, once } from "../../support/clients/action-world.ts";
 import { beforeCall } from "../../support/clients/before-call.ts";
 import { CREATE, DELETE, faultAt, offline, resultOf, scenario } from "../../support/recipes/scenario.ts";
 
@@ -31,8 +31,12 @@ scenario("createAll outlasts the deletion of the parents that it has created", a
 
 scenario("an update starts from its initial value if the znode is deleted before the write", async (a, b) => {
   await b.zk.create("/z", { data: "old" });
-  beforeCall(a.zk, "set", "/z", () => b.zk.delete("/z"));
-  expect((await a.zk.updateText("/z", (text) => `${text}!`, { initial: "new" })).value).toBe("new!");
+  const deletion = once(() => b.zk.delete("/z"));
+  const update = async (text: string): Promise<string> => {
+    await deletion();
+    return `${text}!`;
+  };
+  expect((await a.zk.updateText("/z", update, { initial: "new" })).value).toBe("new!");
 });
 
 const PROTECTED = { mode: "ephemeral-sequential", protection: "guid" } as const;

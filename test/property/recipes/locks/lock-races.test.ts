@@ -1,6 +1,7 @@
 // Locks, leases and elections when another client acts between two of their steps, and when they are used again.
 import { expect } from "vitest";
 import { op } from "../../../../src/client/index.ts";
+import { SET_IF_UNCHANGED } from "../../../../src/protocol/children-scan.ts";
 import { beforeCall } from "../../../support/clients/before-call.ts";
 import { abortOf } from "../../../support/recipes/actor.ts";
 import {
@@ -146,7 +147,7 @@ for (const write of ["create", "set"] as const)
         new recipes.Lease(zk, P, { holder: id, durationMs: 5000 });
       if (write === "set") await leaseOf(a).obtain();
       await a.sleep(6000);
-      beforeCall(a.zk, write, "lease_holder", async () => {
+      beforeCall(a.zk, write === "set" ? SET_IF_UNCHANGED : write, "lease_holder", async () => {
         await b.zk.delete((await a.zk.ephemerals())[0]!);
         await leaseOf(b).obtain();
       });

@@ -1,6 +1,7 @@
 // Shared values, members and transactions when another client acts between two of their steps.
 import { expect } from "vitest";
 import { op } from "../../../../src/client/index.ts";
+import { SET_IF_UNCHANGED } from "../../../../src/protocol/children-scan.ts";
 import { beforeCall } from "../../../support/clients/before-call.ts";
 import { treeOf } from "../../../support/recipes/actor.ts";
 import { offline, resultOf, scenario, within } from "../../../support/recipes/scenario.ts";
@@ -15,7 +16,7 @@ for (const [rival, isSet] of [
     `compareAndSet of 0 resolves with ${isSet} if a rival writes ${rival} after its read`,
     async (a, b) => {
       const other = new b.recipes.AtomicLong(b.zk, P);
-      beforeCall(a.zk, "set", P, () => other.set(rival));
+      beforeCall(a.zk, SET_IF_UNCHANGED, P, () => other.set(rival));
       expect(await new a.recipes.AtomicLong(a.zk, P).compareAndSet(0n, 1n)).toBe(isSet);
       expect(await other.get()).toBe(isSet ? 1n : rival);
     },
@@ -27,7 +28,7 @@ scenario(
     const counter = new a.recipes.Counter(a.zk, P, { initial: 10 });
     beforeCall(a.zk, "createAll", P, () => b.zk.create(P, { data: "5" }));
     expect(await counter.add(1)).toEqual({ before: 5, after: 6 });
-    beforeCall(a.zk, "set", P, () => b.zk.delete(P));
+    beforeCall(a.zk, SET_IF_UNCHANGED, P, () => b.zk.delete(P));
     expect(await counter.add(1)).toEqual({ before: 10, after: 11 });
   },
 );

@@ -1,5 +1,6 @@
 import { getEventListeners } from "node:events";
 import { expect, test, vi } from "vitest";
+import { NOT_OFFERED } from "../../../../src/client/bulk/server-offer.ts";
 import { compareAndSet } from "../../../../src/client/values/compare-and-set.ts";
 import { UpdateTurns } from "../../../../src/client/values/update-turns.ts";
 import { callContext } from "../../../support/clients/idle-client.ts";
@@ -44,7 +45,7 @@ test("updates take turns by the path on the server, whatever their chroot", asyn
   const first = updates.of("/app/a");
   await first.take(Infinity, undefined);
   const client = { chroot: "/app", get: async () => ({ stat: {} }), set: vi.fn() };
-  const context = callContext({ updates, client });
+  const context = callContext({ updates, client, offer: { submit: async () => NOT_OFFERED } });
   const second = compareAndSet(context, {
     method: "update",
     path: "/a",

@@ -1,4 +1,5 @@
 import { expect, test, vi } from "vitest";
+import { SET_IF_UNCHANGED } from "../../../../src/protocol/children-scan.ts";
 import { Lease, MultiLease } from "../../../../src/recipes/locks/lease.ts";
 import { beforeCall } from "../../../support/clients/before-call.ts";
 import { advance, START_MS } from "../../../support/recipes/instant-server.ts";
@@ -34,7 +35,7 @@ test.each([
 test.each(["changed", "deleted"])("a renewal fails if its record is %s before the write", async (change) => {
   const { zk, other, lease } = await start();
   await lease.obtain();
-  beforeCall(zk, "set", "", () =>
+  beforeCall(zk, SET_IF_UNCHANGED, "", () =>
     change === "changed" ? other.set(RECORD, recordOf("b", 9000)) : other.delete(RECORD),
   );
   expect(await lease.obtain()).toBeUndefined();
@@ -44,7 +45,7 @@ test("neither another holder nor a lost reply is reported as a twin", async () =
   const { other, lease, link, reports } = await start();
   await lease.obtain();
   await other.set(RECORD, recordOf("b", 0));
-  link.loseReplyOf("set");
+  link.loseReplyOf(SET_IF_UNCHANGED);
   const renewed = lease.obtain();
   await advance();
   await link.heal();

@@ -1,5 +1,6 @@
 import { expect, test, vi } from "vitest";
 import { ConnectionError } from "../../../../src/client/errors.ts";
+import { SET_IF_UNCHANGED } from "../../../../src/protocol/children-scan.ts";
 import { jsonCodec, textCodec } from "../../../../src/recipes/shared/codecs.ts";
 import { textOf, utf8 } from "../../../../src/recipes/shared/znode-path.ts";
 import { AtomicLong } from "../../../../src/recipes/values/atomic-long.ts";
@@ -97,7 +98,7 @@ test.each([
 ])("compareAndSet compares again after a rival has written %s", async (written, isSet, value) => {
   const { zk, other } = await instantServer();
   const long = new AtomicLong(zk, "/v");
-  beforeCall(zk, "set", "", () => new AtomicLong(other, "/v").set(written));
+  beforeCall(zk, SET_IF_UNCHANGED, "", () => new AtomicLong(other, "/v").set(written));
   expect([await long.compareAndSet(0n, 5n), await long.update((old) => -old)]).toEqual([
     isSet,
     { before: value, after: -value },
