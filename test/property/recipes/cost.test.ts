@@ -12,6 +12,8 @@ interface Cost {
   readonly budget: number;
   /** Whether separate sessions conflict. Each then needs up to three more attempts on average, at all three sizes. */
   readonly backsOff?: boolean;
+  /** Whether each session also asks once which operations its server offers. */
+  readonly asksOffer?: boolean;
   /** Whether each participant lists all others, which makes the largest size slow. */
   readonly listsAll?: boolean;
   run(actor: Actor, clients: readonly Client[]): Promise<unknown>;
@@ -25,6 +27,7 @@ const each =
 const COSTS: Readonly<Record<string, Cost>> = {
   "Counter.add": {
     budget: 2,
+    asksOffer: true,
     backsOff: true,
     async run({ recipes }, clients) {
       const sums = await Promise.all(clients.map((zk) => new recipes.Counter(zk, PATH).add(1)));
@@ -82,7 +85,7 @@ const COSTS: Readonly<Record<string, Cost>> = {
   },
 };
 
-describe.each(Object.entries(COSTS))("%s", (_, { budget, backsOff, listsAll, run }) => {
+describe.each(Object.entries(COSTS))("%s", (_, { budget, asksOffer, backsOff, listsAll, run }) => {
   const sizes = [10, 100, ...(listsAll ? inFullTier(1000) : [1000])].flatMap(
     (count) =>
       [
@@ -98,6 +101,7 @@ describe.each(Object.entries(COSTS))("%s", (_, { budget, backsOff, listsAll, run
     const clients = Array.from({ length: count }, (_, at) => actors[at % sessions]!.zk);
     await runScript(server.clock, 600_000, run(actors[0]!, clients));
     const requests = actors.reduce((sum, { route }) => sum + route.requests, -1);
-    expect(requests / count).toBeLessThanOrEqual(budget + (backsOff && sessions > 1 ? 6 : 0));
+    const offers = asksOffer ? sessions : 0;
+    expect((requests - offers) / count).toBeLessThanOrEqual(budget + (backsOff && sessions > 1 ? 6 : 0));
   });
 });
