@@ -70,6 +70,7 @@ function operatorFeatures({ admin, metrics, backup, log }: Config): Dependency[]
       ...startingWith("admin.", schema.admin),
       schema.auth.trustsForwardedFor,
     ]),
+    byToggle(schema.admin.trustsLocalCallers, admin.trustsLocalCallers, [schema.admin.isPublishedOnLoopback]),
     {
       options: [schema.admin.tlsStores],
       isOn: admin.forcesHttps || admin.isPortUnified,

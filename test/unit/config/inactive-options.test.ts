@@ -29,6 +29,17 @@ test.each([
   expect(noticesOf({ [key]: value, [needed]: neededValue }).map((notice) => notice.key)).not.toContain(key);
 });
 
+test("admin.publishedOnLoopback gets a warning until local callers are trusted", () => {
+  const entries = { "admin.enableServer": "true", "admin.publishedOnLoopback": "true" };
+  expect(noticesOf(entries)).toMatchObject([
+    {
+      level: "warn",
+      message: "admin.publishedOnLoopback has no effect without admin.trustLocalCallers=true",
+    },
+  ]);
+  expect(noticesOf({ ...entries, "admin.trustLocalCallers": "true" })).toEqual([]);
+});
+
 test("a feature that was turned off on purpose gets one notice, which is not a warning", () => {
   expect(
     noticesOf({ "admin.enableServer": "false", "admin.serverPort": "8081", "admin.needClientAuth": "true" }),
