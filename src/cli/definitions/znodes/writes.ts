@@ -88,7 +88,8 @@ export const create = defineCommand<CreateFlags>({
   suggestedFor: ["mkdir", "touch"],
   group: "data",
   summary: "create a znode",
-  details: "For a znode that lives as long as a command runs, use `menagerie lock` or `menagerie elect`.",
+  details:
+    "Standard input is read only with --file -, because a script often has a pipe there for other reasons. For a znode that lives as long as a command runs, use `menagerie lock` or `menagerie elect`.",
   args: [PATH, DATA],
   flags: [
     FILE_FLAG,
