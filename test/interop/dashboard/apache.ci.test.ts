@@ -70,7 +70,10 @@ test("finds broken applications, and lists and retries dead letters", async () =
   expect(await tab.card("Dead letters").locator("tbody tr").first().innerText()).toContain(
     "the newest failure",
   );
+  // Only the ACL of this znode confirms the password.
+  await tab.go("tree/vault", "Permission denied");
   await tab.signIn(ALICE);
+  await tab.go("applications/store/orders", "410 Gone");
   await tab.press("Retry all");
   await tab.answer("Retry");
   await tab.see("0 taken, 4 waiting", "Queue");
