@@ -36,11 +36,15 @@ const SERVERS: Readonly<Record<string, () => Promise<Server>>> = {
     ).start(),
 };
 
+const HASH = `${"A".repeat(27)}=`;
+
 /** Replacements for some input lines. */
 const REPLACED: Readonly<Record<string, string>> = {
   // Differs on purpose: test/golden/shell-differences.ts.
   "delete /d/k 9": "delete /d/k",
   "create /acl5 x world:anyone:rz": "create /acl5 x world:anyone:r",
+  "create /acl2 x digest:u:h:cdrwa": `create /acl2 x digest:u:${HASH}:cdrwa`,
+  "create /theirs x digest:someone:hash:cdrwa,world:anyone:r": `create /theirs x digest:someone:${HASH}:cdrwa,world:anyone:r`,
   // Apache's shell prints from another thread, which may be late: after the `printwatches on` that follows.
   "set /a/b silent": "set /a silent",
 };

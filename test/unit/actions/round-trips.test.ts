@@ -240,13 +240,14 @@ test("counters that no marker can raise advance together, within the allowance",
   const { actor, zk, run } = await distant(flat(101));
   const paths = childrenOf(["/t"], 101);
   await run(Promise.all(paths.map((path) => zk.setAcl(path, parseAcl("world:anyone:cdr")))));
-  const onWarning = vi.fn();
   const startMs = actor.nowMs;
-  await run(importTo(zk, "/t", znodesOf(childrenOf([""], 101), { counter: 101 }), { onWarning }));
+  const imported = run(
+    importTo(zk, "/t", znodesOf(childrenOf([""], 101), { counter: 101 }), { onWarning() {} }),
+  );
+  await expect(imported).rejects.toThrow("of /t/n100 could not be raised");
   expect((actor.nowMs - startMs) / ROUND_TRIP_MS).toBeLessThanOrEqual(70);
   const stats = await run(Promise.all(paths.map((path) => zk.exists(path))));
   expect(stats.filter((stat) => counterOf(stat!) === 101)).toHaveLength(100);
-  expect(onWarning).toHaveBeenLastCalledWith(expect.stringContaining("of /t/n100 could not be raised"));
 });
 
 describe("a deletion in concurrent batches", () => {
