@@ -136,11 +136,11 @@ describe("surplus arguments", () => {
     ["set /a some words", "words", ['Try: set /a "some words"']],
     ["set /a some words -s", "words", ['Try: set /a "some words" -s']],
     ["set /a “some words”", "words”", ['Try: set /a "some words"']],
-    ["set -s /a 6 7 8", "8", []],
+    ["set -s /a 6 7 8", "8", ["Remove them."]],
     ["set -v -1 /a retries 5", "5", ['Try: set -v -1 /a "retries 5"']],
-    ["delete /a /m", "/m", []],
-    ["deleteall /a /old", "/old", []],
-    ["setAcl /a world:anyone:r, ip:127.0.0.1:cdrwa", "ip:127.0.0.1:cdrwa", []],
+    ["delete /a /m", "/m", ["Remove them."]],
+    ["deleteall /a /old", "/old", ["Remove them."]],
+    ["setAcl /a world:anyone:r, ip:127.0.0.1:cdrwa", "ip:127.0.0.1:cdrwa", ["Remove them."]],
   ])("%s changes nothing", async (line, surplus, advice) => {
     const stat = await zk.set("/a", "5");
     const { err, exitCode } = await type(line);

@@ -128,7 +128,7 @@ export const DIFFERENCES: readonly ShellDifference[] = [
   {
     at: ["T5", "create /m a world:anyone:cdrwa extra"],
     why: NOTHING_DROPPED,
-    ours: { err: ["Nothing was changed, because of surplus arguments: extra"] },
+    ours: { err: ["Nothing was changed, because of surplus arguments: extra", "Remove them."] },
     repair: ["create /m a"],
   },
   { at: ["T6", "-server"], why: NOTHING_DROPPED, ours: { out: [] }, exitCode: 1 },

@@ -138,7 +138,7 @@ export class Shell implements ShellControl {
         row.name === "set"
           ? surplus.length === data.length - 1
           : row.name === "create" && !data[1]!.includes(":");
-      const advice = isText ? `\nTry: ${withQuotedData([row.name, ...args], data)}` : "";
+      const advice = isText ? `\nTry: ${withQuotedData([row.name, ...args], data)}` : "\nRemove them.";
       throw new CliError(`Nothing was changed, because of surplus arguments: ${surplus.join(" ")}${advice}`);
     }
     const { console, paint, timeoutMs } = this.options;
