@@ -1,7 +1,42 @@
 import { mkdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { expect, it } from "vitest";
+import { expect, it, onTestFinished } from "vitest";
+import { connect } from "../../../src/client/index.ts";
+import { runMenagerie } from "../../support/cli/run-menagerie.ts";
+import { Checkout, freePort } from "../../support/repository/checkout.ts";
 import { pod } from "../../support/servers/chart-pod.ts";
+import { ServerProcess } from "../../support/servers/server-process.ts";
+
+it("a restore keeps the backup's ephemeral znodes only with endSessions=false", async () => {
+  const checkout = await Checkout.create();
+  onTestFinished(() => checkout.remove());
+  const program = checkout.path("dist/bin/zk-server.js");
+  const server = new ServerProcess("menagerie", { program }, await freePort());
+  onTestFinished(() => server.dispose());
+  await server.start();
+  const zk = await connect(server.address, { sessionTimeoutMs: 30_000 });
+  await zk.create("/lock", { mode: "ephemeral" });
+  await zk.close({ session: "keep" });
+  await server.kill();
+  const backups = join(server.directory, "backups");
+  expect((await runMenagerie(["backup", backups, "--data-dir", server.dataDir])).code).toBe(0);
+
+  for (const sessions of ["keep", "end"]) {
+    const { root, write, run } = pod();
+    const dataDir = join(root, "data");
+    mkdirSync(dataDir);
+    write("bin/menagerie", `#!/bin/sh\nexec node ${checkout.path("dist/bin/menagerie.js")} "$@"`);
+    write("chart/zoo.cfg", `dataDir=${dataDir}\ninitLimit=10\nsyncLimit=5\nmember.seeds=127.0.0.1:2181\n`);
+    const status = run("restore.sh", {
+      MEMBER_ADDRESS: "127.0.0.1:2888:3888;2181",
+      BOOTSTRAP_UNTIL: "2999-01-01T00:00:00Z",
+      RESTORE_FROM: backups,
+      RESTORE_SESSIONS: sessions,
+    });
+    const { out } = await runMenagerie(["ls", "/", "--data-dir", dataDir]);
+    expect([status, out.includes("zookeeper"), out.includes("lock")]).toEqual([0, true, sessions === "keep"]);
+  }
+});
 
 it("a rollback to a release whose restore was abandoned keeps the data written since", () => {
   const { root, write, run, has } = pod();

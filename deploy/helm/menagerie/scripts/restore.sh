@@ -29,7 +29,9 @@ if [ "$seeds" = new ]; then
   [ ! -d /secrets/restore ] || options+=(--password-file /secrets/restore/password)
   menagerie restore "$RESTORE_FROM" --data-dir /data "${options[@]}"
   echo 1 >/data/myid
-  menagerie recover /conf/zoo.cfg --keep 1 --force-new-cluster --yes
+  options=(--keep 1 --force-new-cluster --yes)
+  [ "$RESTORE_SESSIONS" = end ] || options+=(--keep-sessions)
+  menagerie recover /conf/zoo.cfg "${options[@]}"
   sync /data/myid
 else
   echo "Not restoring, because the other servers know an ensemble."
