@@ -51,7 +51,9 @@ async function checkBackups({ backup }: Config, disk: Disk, log: Log): Promise<v
   if (location === null) return;
   if (intervalMs === 0) log.warn({}, "backup.interval is 0, so the server takes no backups");
   try {
-    (await openArchive({ ...backup, location }, { disk, rng: nodeRng })).store.close?.();
+    const archive = await openArchive({ ...backup, location }, { disk, rng: nodeRng });
+    archive.store.close?.();
+    for (const warning of archive.passwordWarnings()) log.warn({}, warning);
   } catch (error) {
     log.warn({}, `scheduled backups will fail: ${(error as Error).message}`);
   }

@@ -130,6 +130,14 @@ test.each(["backup.interval", "backup.fullInterval"])("%s=6M is not taken for mi
   expect((await check(`backup.to=DIR/backups\n${key}=6m`)).code).toBe(0);
 });
 
+test("a password file with which no backup would be made is reported", async () => {
+  const files = directoryWith({ header: "-----BEGIN PRIVATE KEY-----\ns3cr3t\n", plain: "s3cr3t\n" });
+  const outputWith = async (name: string) =>
+    (await check(`backup.to=DIR/backups\nbackup.passwordFile=${files}/${name}`)).out;
+  expect(await outputWith("header")).toMatch(/backups will fail: .*looks like a header/);
+  expect(await outputWith("plain")).not.toContain("backups will fail");
+});
+
 test("a login for joining that is not UTF-8 is reported", async () => {
   const login = join(directoryWith({}), "login");
   const member = `member.seeds=127.0.0.1:2181\nmember.address=127.0.0.1:2888:3888;2181\nmember.authFile=${login}`;
