@@ -110,6 +110,11 @@ export function planKeep(
     ...(endedCount > 0
       ? [`Writes may be lost, so the sessions (${endedCount}) end, and their ephemeral znodes are deleted.`]
       : []),
+    ...(isRepeated && sessionCount > 0 && !options.keepSessions
+      ? [
+          `That is the snapshot of an earlier run, with its sessions (${sessionCount}). To end them, add --from with the replaced set of that run.`,
+        ]
+      : []),
     ...others.map(
       ({ id }) => `Server ${id} ${forceNewCluster ? "is discarded" : "gets a copy of that data"}.`,
     ),
@@ -139,7 +144,8 @@ function showsAllWrites(kept: MemberReport, members: readonly MemberReport[]): b
   const isIntact = ({ tree, damage, notes }: MemberReport): boolean =>
     tree !== null && damage.length === 0 && notes.length === 0;
   if (!isIntact(kept) || (kept.serverIds?.length ?? 0) < 2) return false;
-  return kept.highestEpoch === 0 || (missingIds(members).length === 0 && members.every(isIntact));
+  if (members.every(({ highestEpoch }) => highestEpoch === 0)) return true;
+  return missingIds(members).length === 0 && members.every(isIntact);
 }
 
 /** Plans to give the local members the tree that was kept on another machine. @throws ToolkitError */

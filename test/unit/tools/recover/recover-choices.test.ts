@@ -189,6 +189,7 @@ describe("the sessions of the kept member", () => {
     ["the members are unknown", [report(1, [1])]],
     ["a single server may have an old copy", [member(1, { highestEpoch: 0, serverIds: [1] })]],
     ["a damaged standalone server gets peers", [{ ...standalone, damage: ["a gap"] }]],
+    ["a standalone server's copy returns to its ensemble", [standalone, member(2, { tree: null }, [])]],
   ])("end if %s, unless the operator keeps them", (_, members) => {
     expect(keep(members)).toMatchObject({ database: { sessions: { size: 0 } }, isAnnounced: true });
     expect(keep(members, { keepSessions: true }).database.sessions.size).toBe(1);
@@ -201,11 +202,12 @@ describe("the sessions of the kept member", () => {
     const { database, isAnnounced } = keep(members);
     const zxid = database.lastProcessedZxid;
     const seeded = report(1, [], { serverIds: [1, 2, 3], highestEpoch: epochOf(zxid) }, zxid);
-    planKeep(inputOf(seeded, ...members.slice(1)), database, {
+    const { lines } = planKeep(inputOf(seeded, ...members.slice(1)), database, {
       keep: 1,
       without: [2, 3],
       dataLogDir: "/log",
     });
+    expect(lines.join()).toContain("with its sessions (1)");
     expect([database.sessions.size, database.lastProcessedZxid, isAnnounced]).toEqual([1, zxid, false]);
   });
 });
