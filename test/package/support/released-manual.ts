@@ -28,6 +28,12 @@ export const BREAKS: readonly Break[] = [
     from: "admin.serverPort=8080\n",
     to: "admin.serverPort=8080\nhistory.admitAllClients=true\n",
   },
+  ...["README.md", "docs/reference/commands.md"].map((file) => ({
+    announcement: "`menagerie init` needs `--backup-to`",
+    file,
+    from: "menagerie init zk1 zk2 zk3",
+    to: "menagerie init zk1 zk2 zk3 --backup-to /mnt/shared/zookeeper",
+  })),
 ];
 
 /** Writes the last release's manual into `directory`, as a reader would use it after the changelog's upgrade steps. */
