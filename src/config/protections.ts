@@ -80,7 +80,9 @@ export function rejectIdleDemands(config: Config, reader: OptionReader): void {
   };
   // An operator who has written a switch as `false` has prepared the protection, and left it off on purpose.
   const isUnset = (toggle: Option<unknown>): boolean => reader.find(toggle) === undefined;
-  if (admin.isEnabled && admin.needsClientAuth && !admin.forcesHttps)
+  // With `admin.portUnification`, the operator has asked for plain HTTP beside the certificate logins.
+  const asksForHttps = admin.forcesHttps || admin.isPortUnified;
+  if (admin.isEnabled && admin.needsClientAuth && !asksForHttps)
     reject(schema.admin.needsClientAuth, "admin.forceHttps=true");
   if (metrics.provider === "prometheus" && metrics.needsClientAuth && metrics.httpsPort === null)
     reject(schema.metrics.needsClientAuth, "metricsProvider.httpsPort");
@@ -92,8 +94,8 @@ export function rejectIdleDemands(config: Config, reader: OptionReader): void {
       "enforce.auth.enabled=true",
       "write enforce.auth.enabled=false",
     );
-  const servesHttps = admin.isEnabled && (admin.forcesHttps || admin.isPortUnified);
-  const hasOtherUse = ensemble.isPortUnified || (servesHttps && admin.tlsStores !== "client");
+  // Apache's AdminServer is on by default, so a file can have this store for it without `admin.enableServer`.
+  const hasOtherUse = ensemble.isPortUnified || (asksForHttps && admin.tlsStores !== "client");
   if (ensemble.isDistributed && isUnset(schema.ensemble.hasTls) && !hasOtherUse)
     reject(schema.quorumTls.trustStoreLocation, "sslQuorum=true", "write sslQuorum=false");
 }

@@ -24,10 +24,15 @@ export function resolveQuorumSecurity(
   if (!sasl.isEnabled) return NO_QUORUM_LOGINS;
   try {
     const read = (name: string) => requireSection(config.auth.jaasFile, name, sources);
-    return {
-      server: read(sasl.serverSection),
-      learner: sasl.learnerRequires ? read(sasl.learnerSection) : null,
-    };
+    const server = read(sasl.serverSection);
+    const learner = sasl.learnerRequires ? read(sasl.learnerSection) : null;
+    // A ticket cache can hold any principal, and can change after the start, so this is not an error.
+    if (sasl.serverRequires && learner?.kerberos !== undefined && learner.kerberos.principal === undefined)
+      reader.warn(
+        "quorum.auth.serverRequireSasl",
+        `the JAAS section ${sasl.learnerSection} names no principal, so this server admits only peers that log in with the service name of ${sasl.kerberosServicePrincipal}. Add the option principal to that section`,
+      );
+    return { server, learner };
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error;
     if (!sasl.learnerRequires) {

@@ -15,6 +15,12 @@ export async function openAdminTls(
   ports: HostPorts,
 ): Promise<AdminTls | undefined> {
   if (!admin.forcesHttps && !admin.isPortUnified) return undefined;
+  if (admin.needsClientAuth && !admin.forcesHttps) {
+    ports.log.warn(
+      {},
+      "admin.needClientAuth does not apply to plain HTTP: set admin.forceHttps=true to refuse that",
+    );
+  }
   // Apache's AdminServer does not read the separate trust store of the quorum.
   const quorum = { ...tls.quorum, serverTrustStoreLocation: null };
   const [stores, prefix, reloads] =

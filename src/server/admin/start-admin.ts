@@ -86,7 +86,7 @@ function startInsights(context: AdminContext, ownPort: () => number): Insights &
   return {
     timeline: () => timeline.events(),
     disks: async () => diskWatch?.disks() ?? [],
-    problems: () => context.resources.problems(config.admin.needsClientAuth),
+    problems: () => context.resources.problems(config.admin.forcesHttps && config.admin.needsClientAuth),
     trust: () => loadedTrust(ports),
     loadSamples: () => load.samples,
     topTraffic: (limit, viewer) => topTrafficFor(context, viewer, limit),

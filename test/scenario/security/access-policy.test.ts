@@ -49,9 +49,7 @@ const SECURE = {
   "ssl.keyStore.location": "/key.pem",
   "ssl.trustStore.location": "/ca.pem",
 };
-const MUTUAL = { ...SECURE, "admin.forceHttps": "true", "admin.needClientAuth": "true" };
-/** An AdminServer that needs certificates serves no plain HTTP, so the other callers get one that needs none. */
-const WITH_PLAIN_HTTP = { "admin.forceHttps": "false", "admin.needClientAuth": "false" };
+const MUTUAL = { ...SECURE, "admin.needClientAuth": "true" };
 const enforce = (schemes: string) => ({ "enforce.auth.enabled": "true", "enforce.auth.schemes": schemes });
 
 interface Caller {
@@ -247,11 +245,9 @@ async function withSecret(settings: Record<string, string>, acl: string): Promis
 }
 
 test.each(ROWS)("all access paths agree with %s", async (_name, settings, acl, expected) => {
-  const fixture = await withSecret({ ...settings, ...WITH_PLAIN_HTTP }, acl);
-  for (const [name, mayRead] of Object.entries(expected)) {
-    const server = name === "certificate" ? await withSecret(settings, acl) : fixture;
-    expect(await outcomes(server, CALLERS[name as keyof typeof CALLERS]), name).toEqual(all(mayRead));
-  }
+  const fixture = await withSecret(settings, acl);
+  for (const [name, mayRead] of Object.entries(expected))
+    expect(await outcomes(fixture, CALLERS[name as keyof typeof CALLERS]), name).toEqual(all(mayRead));
 });
 
 test.each<[string, boolean, Partial<Record<keyof typeof CALLERS, boolean>>]>([

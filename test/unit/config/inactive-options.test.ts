@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import { configFromEntries } from "../../../src/config/load.ts";
+import { JAAS, SASL_REQUIRED } from "../../support/ensemble/quorum-secrets.ts";
 
 function noticesOf(entries: Record<string, string>) {
   const { notices } = configFromEntries(
@@ -72,7 +73,7 @@ test.each([
 
 test.each<[Record<string, string>, string[]]>([
   [{ "ssl.keyStore.location": "" }, []],
-  [{ "admin.enableServer": "true", "admin.forceHttps": "true", "admin.needClientAuth": "true" }, []],
+  [{ "admin.enableServer": "true", "admin.portUnification": "true", "admin.needClientAuth": "true" }, []],
   [{ "autopurge.snapRetainCount": "5", "history.keep": "1d" }, []],
   [
     { "admin.forceHttps": "true", "ssl.quorum.clientAuth": "want" },
@@ -95,11 +96,10 @@ const QUORUM = {
 const CLIENT = { "ssl.clientAuth": "need", "ssl.keyStore.location": "/key.pem" };
 
 test.each<[Record<string, string>, string, Record<string, string>[]]>([
-  [ADMIN, "admin.forceHttps=true", [{ "admin.forceHttps": "true" }, { "admin.enableServer": "false" }]],
   [
-    { ...ADMIN, "admin.portUnification": "true" },
+    ADMIN,
     "admin.forceHttps=true",
-    [{ "admin.needClientAuth": "false" }],
+    [{ "admin.forceHttps": "true" }, { "admin.portUnification": "true" }, { "admin.enableServer": "false" }],
   ],
   [METRICS, "metricsProvider.httpsPort", [{ "metricsProvider.httpsPort": "7443" }]],
   [CLIENT, "secureClientPort", [{ secureClientPort: "2281" }, { "client.portUnification": "true" }]],
@@ -116,6 +116,8 @@ test.each<[Record<string, string>, string, Record<string, string>[]]>([
       { sslQuorum: "false" },
       { portUnification: "true" },
       { "admin.enableServer": "true", "admin.forceHttps": "true" },
+      // Apache's manual adds only this line to the stores, because its AdminServer is on by default.
+      { "admin.portUnification": "true" },
     ],
   ],
 ])("%j stops the start without %s", (entries, needed, cures) => {
@@ -125,4 +127,26 @@ test.each<[Record<string, string>, string, Record<string, string>[]]>([
     );
   expect(load).toThrow(`leaves the port open without ${needed}`);
   for (const cure of cures) expect(() => load(cure)).not.toThrow();
+});
+
+test.each([
+  ["", true],
+  ['principal="learner/a@R"', false],
+])("a required Kerberos login with %j gets a warning: %s", (principal, warns) => {
+  const section = (name: string, options: string) => `${name} { Krb5LoginModule required ${options}; };`;
+  const jaas =
+    section("QuorumServer", 'useKeyTab=true keyTab="/k" principal="zkquorum/a@R"') +
+    section("QuorumLearner", `useTicketCache=true ${principal}`);
+  const entries = {
+    dataDir: "/data",
+    clientPort: "2181",
+    ...QUORUM,
+    sslQuorum: "false",
+    ...SASL_REQUIRED,
+    [JAAS]: "/jaas",
+  };
+  const { notices } = configFromEntries(entries, [], (path) =>
+    path === "/jaas" ? Buffer.from(jaas) : path.endsWith("myid") ? Buffer.from("1") : undefined,
+  );
+  expect(notices.some(({ message }) => message.includes("names no principal"))).toBe(warns);
 });

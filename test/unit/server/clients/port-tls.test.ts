@@ -112,8 +112,18 @@ test.each([
   expect(watchFiles).toHaveBeenCalledTimes(count);
 });
 
-test("the details of problems are not shown over plain HTTP", async () => {
-  const { http } = await startWithAdmin({}, { disk: newDisk() });
+test("admin.needClientAuth does not show the details of problems over plain HTTP", async () => {
+  const disk = newDisk();
+  const ca = new TestCa();
+  disk.put("/key.pem", Buffer.from(ca.issue("server")));
+  disk.put("/ca.pem", Buffer.from(ca.pem));
+  const entries = {
+    "admin.needClientAuth": "true",
+    "admin.portUnification": "true",
+    "ssl.quorum.keyStore.location": "/key.pem",
+    "ssl.quorum.trustStore.location": "/ca.pem",
+  };
+  const { http } = await startWithAdmin(entries, { disk });
   const problems = vi.spyOn(ResourceWatch.prototype, "problems");
   await (await http("/commands/timeline")).text();
   expect(problems).toHaveBeenCalledWith(false);
