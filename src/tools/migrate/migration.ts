@@ -68,7 +68,7 @@ export class Migration {
     const { target, stepsMax, settleMs } = this.#options;
     const hasResumed = stepsMax > 0 && (await this.#resume());
     const states = await this.#rolling.awaitHealthy();
-    if (!hasResumed) await this.#checkProtections(states);
+    if (!hasResumed || stepsMax > 1) await this.#checkProtections(states);
     if (ruleCountOf(states) > 0 && (target === "Apache" || remaining(states, target).length > 0))
       this.#ports.print(`Warning: ${RULES_NOTE}`);
     const behaviours = new Map<number, Behaviour>();
@@ -93,7 +93,8 @@ export class Migration {
 
   /** Finishes the step that an earlier run left open, in the direction of this run. Returns whether there was one. */
   async #resume(): Promise<boolean> {
-    const step = (await this.#ports.readStep()) ?? (await this.#interruptedStep());
+    const recorded = await this.#ports.readStep();
+    const step = recorded ?? (await this.#interruptedStep());
     if (step === null) return false;
     const server = this.#serverOf(step.id);
     this.#ports.print(`Resuming at server ${server.id}.`);
@@ -107,8 +108,11 @@ export class Migration {
         all.map((each) => (each === own ? this.#withoutOwnDowntime(own, server, all) : each)),
       );
     });
-    await this.#checkProtections(states);
     const state = this.#stateOf(server, states);
+    // The server of an open step ran Apache before it, or has passed this check, so a refusal would only keep it down.
+    const isServingMenagerie =
+      isServing(state) && state.role !== "standalone" && programOf(state) === "Menagerie";
+    if (recorded === null || isServingMenagerie) await this.#checkProtections(states);
     // A server that does not answer may still be loading its data, so it is stopped too.
     const running = isServing(state) ? programOf(state) : step.program;
     if (isServing(state) && running === this.#options.target) await this.#finish(server, step);

@@ -68,6 +68,16 @@ test.each([
   expect(await model.run({ target: "Apache" })).toBe(0);
 });
 
+test("the way back starts the server of a failed step before it refuses to lift a protection", async () => {
+  const model = new ModelEnsemble();
+  model.settings.Menagerie = { ...model.settings.Menagerie, ownProtections: ["backup.to"] };
+  model.broken.set("start Menagerie 1", "has failed");
+  await expect(model.run()).rejects.toThrow("has failed");
+  model.commands.length = 0;
+  await expect(model.run({ target: "Apache" })).rejects.toThrow('add "backup.to"');
+  expect(model.commands).toEqual(["stop Menagerie 1", "start Apache 1"]);
+});
+
 test("resumes an open step only under the lock", async () => {
   const model = new ModelEnsemble();
   model.broken.set("stop Apache 1", "ended with exit code 255");
