@@ -5,6 +5,7 @@ import type { Client } from "../client/index.ts";
 import type { ReadableFilter } from "../monitor/applications/session-names.ts";
 import { ignoreFailure } from "../monitor/commands.ts";
 import { readTraffic } from "../monitor/read-traffic.ts";
+import { pathAndAncestors } from "../protocol/path.ts";
 import { CallRejectedError } from "./failure.ts";
 import type { PageCall } from "./services.ts";
 import type { Responses } from "./shared/api.ts";
@@ -29,9 +30,20 @@ const NOT_ENDED: Readonly<
   ],
 };
 
-/** Checks paths with the visitor's session, which is only opened if there is something to check. */
+/**
+ * Picks the paths that the visitor may read, and whose ancestors it may list. A server's own dashboard gets every path
+ * from the members, so it applies the condition of their listings itself.
+ */
 export function readableBy(client: () => Promise<Client>): ReadableFilter {
-  return async (paths) => (paths.length === 0 ? new Set() : readable(await client(), paths));
+  const among = async (paths: readonly string[]): Promise<Set<string>> =>
+    paths.length === 0 ? new Set() : readable(await client(), paths);
+  return async (paths) => {
+    // A watch can name a missing path of any depth, so only those that exist are expanded.
+    const found = await among(paths);
+    const above = await among([...found].flatMap(pathAndAncestors).filter((path) => !found.has(path)));
+    const isReadable = (path: string): boolean => found.has(path) || above.has(path);
+    return new Set([...found].filter((path) => pathAndAncestors(path).every(isReadable)));
+  };
 }
 
 /** What the visitor may see of the top lists, if this dashboard has to decide that. */

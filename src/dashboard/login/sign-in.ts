@@ -24,7 +24,9 @@ const NOT_LOCAL =
   "Editing without a password needs a server's built-in dashboard, admin.trustLocalCallers=true, and a browser on that server's machine.";
 const UNPROVEN =
   "This password could not be confirmed. Check it, or open a znode whose ACL gives this user the admin " +
-  "permission and sign in there. If there is no user yet, create one with `menagerie init-admin USER`.";
+  "permission and sign in there. To create the first user, run `menagerie init-admin USER`. If there is an " +
+  'administrator already, run `addauth digest USER:PASSWORD` and `create /operators "" auth::cdrwa` in zkCli, and ' +
+  "sign in at /operators.";
 
 /** Checks credentials and turns them into sessions. */
 export class SignIn {

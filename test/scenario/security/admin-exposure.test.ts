@@ -27,8 +27,8 @@ function call({ port }: Server, name: string, user?: string, init: RequestInit =
 }
 
 /** Ann owns and watches three ephemerals. Only she may list the parent of one, and the grandparent of another. */
-async function startWithVault() {
-  const server = await startWithDashboard(UNTRUSTING);
+async function startWithVault(settings: Record<string, string> = {}) {
+  const server = await startWithDashboard({ ...UNTRUSTING, ...settings });
   await initAdmin(server);
   const ann = await server.client(AS_ANN);
   await ann.create("/vault", { acl: CREATOR_ACL });
@@ -54,6 +54,19 @@ test("the listings show a path only to an administrator, or to a caller who may 
   const watchersFor = async (user?: string) =>
     Object.keys(JSON.parse(await (await call(server, "wchs?path=/vault/n-child", user)).text()).watchers);
   expect([await watchersFor(), await watchersFor("ann")]).toEqual([[], [expect.any(String)]]);
+});
+
+test("a server's own dashboard shows a session's paths only to a visitor who may list their ancestors", async () => {
+  await using server = await startWithVault({ "admin.httpApi": "readOnly" });
+  const id = String((await (await server.client()).exists("/n-public"))!.ephemeralOwner);
+  const api = new DashboardCaller(server.port);
+  expect(await api.call("session", { id })).toMatchObject({
+    ephemerals: ["/n-public"],
+    watches: ["/n-public"],
+  });
+  await api.signIn({ user: "ann", password: "s3cr3t", path: "/vault" });
+  const all = ["/n-public", "/vault/n-child", "/vault/open/n-grandchild"];
+  expect(await api.call("session", { id })).toMatchObject({ ephemerals: all, watches: all });
 });
 
 test("`sessions` says so if paths are hidden from its login", async () => {
@@ -101,4 +114,14 @@ test("`menagerie dashboard` lets nobody edit without a confirmed password, even 
   await initAdmin(server);
   await api.signIn({ user: "root", password: "s3cr3t" });
   await api.call("create", { path: "/new", data: "", acl: ["world:anyone:cdrwa"] });
+});
+
+test("the advice for an unconfirmed password also works if there is an administrator already", async () => {
+  await using server = await startWithDashboard(UNTRUSTING);
+  await initAdmin(server);
+  const api = new DashboardCaller(server.port);
+  const ann = { user: "ann", password: "s3cr3t" };
+  await expect(api.signIn(ann)).rejects.toThrow("sign in at /operators");
+  await (await server.client(AS_ANN)).create("/operators", { acl: CREATOR_ACL });
+  await api.signIn({ ...ann, path: "/operators" });
 });
