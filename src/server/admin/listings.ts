@@ -75,12 +75,18 @@ export function connectionExpiryOf(silent: ExpiryBuckets<Connection>): ExpiryLis
 /** Whether the caller of a listing may see a path. */
 export type PathFilter = (path: string) => boolean;
 
+/** Checking the ancestors of all paths of a large session in one turn would stall the server. */
+function shownOf(paths: readonly string[], shows: PathFilter): IteratorObject<string, undefined> {
+  return paths.values().filter(shows);
+}
+
 export function ephemeralsOf(tree: DataTree, shows: PathFilter): EphemeralListing {
   const owners = [...tree.ephemeralOwners()];
   function* sessions(): Iterable<SessionPaths> {
     for (const sessionId of owners) {
-      const paths = tree.ephemeralsOf(sessionId).filter(shows);
-      if (paths.length > 0) yield { sessionId, paths };
+      const paths = shownOf(tree.ephemeralsOf(sessionId), shows);
+      const first = paths.next();
+      if (!first.done) yield { sessionId, paths: Iterator.concat([first.value], paths) };
     }
   }
   return { sessionCount: owners.length, sessions: sessions() };
@@ -95,7 +101,7 @@ export function* watchesBySessionOf(
 ): Iterable<SessionPaths> {
   for (const [id, paths] of watches.byConnection()) {
     const connection = connections.get(id);
-    if (connection !== undefined) yield { sessionId: connection.sessionId, paths: paths.filter(shows) };
+    if (connection !== undefined) yield { sessionId: connection.sessionId, paths: shownOf(paths, shows) };
   }
 }
 

@@ -1,4 +1,4 @@
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { VirtualClock } from "../../../../sim/virtual/virtual-clock.ts";
 import { Perms } from "../../../../src/core/auth/perms.ts";
 import { Int64 } from "../../../../src/protocol/int64.ts";
@@ -27,15 +27,35 @@ test("listings continue after a hidden path and after a connection that has clos
   const open = new Map([...harness.machine.connections].slice(1));
   const shows = (path: string) => path !== "/0";
   const sessionIds = [...open.values()].map(({ sessionId }) => sessionId);
-  expect([...ephemeralsOf(database.tree, shows).sessions].map(({ paths }) => paths)).toEqual([
+  expect([...ephemeralsOf(database.tree, shows).sessions].map(({ paths }) => [...paths])).toEqual([
     ["/1"],
     ["/2"],
   ]);
   expect([...watchesByPathOf(watches, open, shows)]).toEqual([{ path: "/1", sessionIds }]);
-  expect([...watchesBySessionOf(watches, open, shows)]).toEqual(
-    sessionIds.map((sessionId) => ({ sessionId, paths: ["/1"] })),
-  );
+  expect(
+    [...watchesBySessionOf(watches, open, shows)].map((each) => ({ ...each, paths: [...each.paths] })),
+  ).toEqual(sessionIds.map((sessionId) => ({ sessionId, paths: ["/1"] })));
   expect([...watchersOf(watches, open, "/1").values()].map((scopes) => scopes.length)).toEqual([2, 1]);
+});
+
+test("a listing checks each path of a session once, and only when its turn comes", () => {
+  const harness = new CoreHarness();
+  const client = harness.connect();
+  for (const path of ["/0", "/1", "/2", "/3"]) {
+    zk.create(client, path, { flags: 1 });
+    zk.exists(client, path, true);
+  }
+  const { watches, database, connections } = harness.machine;
+  const shows = vi.fn((path: string) => path !== "/0");
+  for (const [session] of [
+    ephemeralsOf(database.tree, shows).sessions,
+    watchesBySessionOf(watches, connections, shows),
+  ]) {
+    expect(shows.mock.calls.length).toBeLessThanOrEqual(2);
+    expect([...session!.paths].sort()).toEqual(["/1", "/2", "/3"]);
+    expect(shows).toHaveBeenCalledTimes(4);
+    shows.mockClear();
+  }
 });
 
 test("a follower lists global sessions in the order of their whole ids", () => {
