@@ -1,6 +1,6 @@
 // The waits that keep the cost of conflicts linear must not make other calls fail.
 import { expect } from "vitest";
-import { type Process, resultOf, SET, scenario, within } from "../../support/recipes/scenario.ts";
+import { type Process, resultOf, scenario, UPDATE, within } from "../../support/recipes/scenario.ts";
 
 const P = "/recipe";
 
@@ -10,7 +10,7 @@ async function loseTwice(a: Process, b: Process): Promise<void> {
   await b.zk.create("/other");
   let losses = 0;
   a.route.onRequest = (frame) => {
-    if (!SET.includes(frame.readInt32BE(4)) || ++losses > 2) return undefined;
+    if (!UPDATE.includes(frame.readInt32BE(4)) || ++losses > 2) return undefined;
     a.route.stalledUntilMs = a.nowMs + 20;
     void b.zk.set(P, String(losses));
     if (losses === 1) for (let i = 0; i < 600; i++) void b.zk.set("/other", "");
@@ -23,6 +23,7 @@ scenario("two conflicts on a busy server do not outlast a signal of two seconds"
   const stop = new AbortController();
   void a.sleep(2000).then(() => stop.abort());
   expect(await resultOf(new a.recipes.Counter(a.zk, P).add(1, { signal: stop.signal }))).toBe("ok");
+  expect((await a.zk.getText(P)).value).toBe("3");
 });
 
 /** Starts an `add` that loses to 1,000 writes and then to one. The counter is idle afterwards. */
@@ -32,13 +33,14 @@ async function addAfterConflicts(a: Process, b: Process) {
   await b.zk.exists("/");
   const writes = [1000, 1];
   a.route.onRequest = (frame) => {
-    if (!SET.includes(frame.readInt32BE(4)) || writes.length === 0) return undefined;
+    if (!UPDATE.includes(frame.readInt32BE(4)) || writes.length === 0) return undefined;
     a.route.stalledUntilMs = a.nowMs + 100;
     for (let left = writes.shift()!; left > 0; left--) void b.zk.set(P, "0");
     return undefined;
   };
   const added = resultOf(counter.add(1));
   await a.sleep(1000);
+  expect(writes).not.toContain(1000);
   return { counter, added };
 }
 

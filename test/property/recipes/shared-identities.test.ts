@@ -1,6 +1,14 @@
 // Identities that belong to no session. The contract test has the others.
 import { expect } from "vitest";
-import { CREATE, faultAt, type Process, resultOf, SET, scenario } from "../../support/recipes/scenario.ts";
+import {
+  CREATE,
+  faultAt,
+  type Process,
+  resultOf,
+  SET,
+  scenario,
+  UPDATE,
+} from "../../support/recipes/scenario.ts";
 
 const PATH = "/recipe";
 const REPORT = [
@@ -13,9 +21,9 @@ scenario("a lease reports another process with its holder once, but not its pred
   const first = leaseOf(a);
   const second = leaseOf(b);
   await first.obtain();
-  faultAt(a, SET, "loseReply", 100);
+  faultAt(a, UPDATE, "loseReply", 100);
   for (const lease of [first, first, second, second]) await lease.obtain();
-  expect([a.reports, b.reports]).toEqual([[], []]);
+  expect([a.route.onRequest, a.reports, b.reports]).toEqual([undefined, [], []]);
   for (const lease of [first, second, first]) await lease.obtain();
   expect([a.reports, b.reports]).toEqual([REPORT, REPORT]);
 });

@@ -20,6 +20,8 @@ export function scenario(
 
 export const DELETE: number[] = [OpCode.delete];
 export const SET: number[] = [OpCode.setData];
+/** The write of a counter, a lease or an update. */
+export const UPDATE: number[] = [OpCode.multi];
 export const CREATE: number[] = [OpCode.create, OpCode.create2, OpCode.createContainer];
 
 export function faultAt(

@@ -10,8 +10,8 @@ import {
   offline,
   type Process,
   resultOf,
-  SET,
   scenario,
+  UPDATE,
   within,
 } from "../../../support/recipes/scenario.ts";
 
@@ -158,9 +158,9 @@ for (const write of ["create", "set"] as const)
 scenario("a lease does not take its own renewal with a lost reply for another process", async (a) => {
   const lease = new a.recipes.Lease(a.zk, P, { holder: "a", durationMs: 60_000 });
   await lease.obtain();
-  faultAt(a, SET, "loseReply", 100);
+  faultAt(a, UPDATE, "loseReply", 100);
   await lease.obtain();
-  expect(a.reports).toEqual([]);
+  expect([a.route.onRequest, a.reports]).toEqual([undefined, []]);
 });
 
 scenario("a holder renews its lease in a large pool behind unused, damaged and taken ones", async (a) => {
