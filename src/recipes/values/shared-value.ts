@@ -326,8 +326,9 @@ export class SharedValue<T = Uint8Array, Input = Uninferred<T>> implements Async
       if (outcomeOf(error) === "not-applied") return "interrupted";
       const read = () => latestStat(this.#client, this.path, deadline);
       const stat = await retryAcrossSessions(this.#client, read, deadline).catch(keepOutcomeOf(error));
-      if (stat?.version === version) return "interrupted";
-      // The version has changed, but we cannot tell whether our write or another client's changed it.
+      const isSameZnode = typeof expected === "number" || stat?.czxid === expected.czxid;
+      if (isSameZnode && stat?.version === version) return "interrupted";
+      // The znode has changed, but we cannot tell whether our write or another client's changed it.
       throw error;
     }
   }

@@ -50,6 +50,17 @@ test.each([
   expect(await valueOrError(value.trySet("b", 0))).toEqual(expected);
 });
 
+test("a compareAndSet whose reply is lost does not take a recreated znode for a failure", async () => {
+  const { zk, other } = await instantServer();
+  const long = new AtomicLong(zk, "/v");
+  beforeCall(zk, SET_IF_UNCHANGED, "", async () => {
+    await other.delete("/v");
+    await new AtomicLong(other, "/v", { initial: 9n }).get();
+    throw new ConnectionError("lost", "broke", { outcome: "unknown" });
+  });
+  expect(await valueOrError(long.compareAndSet(0n, 5n))).toMatchObject({ outcome: "unknown" });
+});
+
 test("a watch reports each write once, through outages, invalid data and a deletion", async () => {
   const { zk, other, link } = await instantServer();
   const [seen, onError] = [[] as unknown[], vi.fn()];
