@@ -1,4 +1,5 @@
 // The requests behind `du`, `find`, guarded deletions and updates. They are not part of the public client.
+import { reasonFor } from "../../base/setting-problem.ts";
 import type { Data } from "../../protocol/argument-schemas.ts";
 import type { BulkMultiOp } from "../../protocol/bulk-multi.ts";
 import {
@@ -17,7 +18,7 @@ import type { Zxid } from "../../protocol/zxid.ts";
 import type { CallContext } from "../call-context.ts";
 import type { CallOptions } from "../call-options.ts";
 import { withChroot } from "../client-paths.ts";
-import { KeeperError } from "../errors.ts";
+import { KeeperError, MisuseError } from "../errors.ts";
 import { Call } from "../machine/call.ts";
 import type { WriteResult } from "../multi-op.ts";
 import { wireOp, writeResults } from "../multi-op.ts";
@@ -82,14 +83,22 @@ export async function setIfUnchanged(
 ): Promise<Stat> {
   const compared = [{ path, czxid, version, aversion: -1 }];
   const reply = await multiIfUnchanged(context, [op.set(path, data)], compared, options).catch((error) => {
-    if (!(error instanceof KeeperError)) throw error;
-    const { code, codeNumber, zxid } = error;
-    throw error.index === undefined
-      ? error
-      : new KeeperError({ code, codeNumber, zxid, path, op: "setData" });
+    throw asErrorOfSet(error, path);
   });
   const result = reply?.results[0];
   return result?.type === "set" ? result.stat : context.client.set(path, data, { ...options, version });
+}
+
+/** The application has sent no multi, so its errors must not describe one. */
+function asErrorOfSet(error: unknown, path: string): unknown {
+  if (error instanceof MisuseError && error.settingProblem?.code === "REQUEST_TOO_LARGE") {
+    const request = error.settingProblem.request.replace("a multi", () => `an update of ${path}`);
+    const { message, problem } = reasonFor({ ...error.settingProblem, request, isMulti: false });
+    return new MisuseError(message).withProblem(problem);
+  }
+  if (!(error instanceof KeeperError) || error.index === undefined) return error;
+  const { code, codeNumber, zxid } = error;
+  return new KeeperError({ code, codeNumber, zxid, path, op: "setData" });
 }
 
 /**

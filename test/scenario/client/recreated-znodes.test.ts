@@ -45,3 +45,11 @@ test("a new ACL is no conflict, and a denied update names its znode", async () =
     index: undefined,
   });
 });
+
+test("an update that is too large names its znode, and does not suggest batches", async () => {
+  const root = await world.plant();
+  await expect(world.zk.updateText(root, () => "x".repeat(2 ** 20))).rejects.toMatchObject({
+    message: expect.stringMatching(`an update of ${root} .*store less in one znode`),
+    settingProblem: { code: "REQUEST_TOO_LARGE" },
+  });
+});
