@@ -315,13 +315,14 @@ export async function* applyImport(
     signal.throwIfAborted();
     tooLow.push(...(await target.write(batch, signal)));
   }
+  await verifyImport(target, plan, signal);
   if (tooLow.length > 0)
     throw new ActionError(
       `The sequence counter of ${listed(tooLow)} could not be raised, so new sequential children would repeat earlier numbers. ` +
-        "That needs the permissions READ, CREATE and DELETE there and room in its quota, and for a large counter ADMIN and a Menagerie leader.",
+        "That needs the permissions READ, CREATE and DELETE there and room in its quota, and for a large counter ADMIN and a Menagerie leader. " +
+        "A repetition without these fails too. If the numbers do not matter, keep the znodes: all have been written.",
       "CONFLICT",
     );
-  await verifyImport(target, plan, signal);
 }
 
 /**

@@ -428,6 +428,6 @@ test("an import fails if the counter of a znode without children stays too low",
   const root = await world.plant();
   const znodes = [{ path: "", data: null, acl: ["world:anyone:r"], counter: 7 }];
   await expect(run(world.zk, `${root}/ids`, znodes)).rejects.toMatchObject({
-    cause: { message: expect.stringMatching(/counter of \S+ids could not be raised/) },
+    cause: { message: expect.stringMatching(/counter of \S+ids could not be raised.*keep the znodes/) },
   });
 });
