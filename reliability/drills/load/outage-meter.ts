@@ -20,13 +20,15 @@ export class OutageMeter {
   readonly #service = new LongestGap();
   readonly #clients = new Map<number, LongestGap>();
 
-  /** Ends the current outage of the service and of these clients. A client's first mark starts its measurement. */
+  /** Ends the current outage of the service and of these clients. */
   mark(nowMs: number, ids: Iterable<number>): void {
     this.#service.mark(nowMs);
-    for (const id of ids) {
-      if (!this.#clients.has(id)) this.#clients.set(id, new LongestGap());
-      this.#clients.get(id)!.mark(nowMs);
-    }
+    for (const id of ids) this.markClient(nowMs, id);
+  }
+
+  /** Ends the current outage of one client, or starts its measurement. */
+  markClient(nowMs: number, id: number): void {
+    this.#clients.getOrInsertComputed(id, () => new LongestGap()).mark(nowMs);
   }
 
   pause(nowMs: number): void {

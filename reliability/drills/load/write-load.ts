@@ -70,8 +70,12 @@ export class WriteLoad {
   resume(servers: Iterable<DrillServer>): void {
     const wasRunning = this.#isRunning;
     this.#isRunning = true;
-    for (const server of servers)
-      if (!this.#writers.has(server)) this.#writers.set(server, this.#write(server));
+    for (const server of servers) {
+      if (this.#writers.has(server)) continue;
+      this.#writers.set(server, this.#write(server));
+      // If the next write started the measurement, chance would decide whether an outage that follows at once counts.
+      for (const meter of this.#meters) meter.markClient(performance.now(), server.id);
+    }
     if (!wasRunning) this.#mark(this.#meters);
   }
 

@@ -151,6 +151,13 @@ test("an outage is measured for each client, and not while the load is paused", 
   expect(meter.read(9050)).toEqual({ longestOutageMs: 100, clientOutagesMs: { 1: 100, 2: 350 } });
 });
 
+test("the outage of a new client counts from its start, and does not end that of the service", () => {
+  const meter = new OutageMeter();
+  meter.mark(0, [1]);
+  meter.markClient(400, 2);
+  expect(meter.read(1000)).toEqual({ longestOutageMs: 1000, clientOutagesMs: { 1: 1000, 2: 600 } });
+});
+
 test("a write is found in any file of a disk, even in a compressed snapshot that was cut short", () => {
   const disk = mkdtempSync(join(tmpdir(), "drill-disk-"));
   onTestFinished(() => rmSync(disk, { recursive: true }));
