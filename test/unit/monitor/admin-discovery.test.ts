@@ -77,9 +77,9 @@ test("only listings get credentials, which are the last ones of the digest schem
   const { server, tls } = await secureServer({});
   const auth = ["digest", "digest", "ip"].map((scheme, at) => ({ scheme, auth: `user:${at}` }));
   const member = memberAt(server, { tls, auth }, 120_000);
-  for (const command of ["connections", "dump", "wchc", "top_traffic?limit=1"])
+  for (const command of ["connections", "dump", "wchc", "top_traffic?limit=1", "watch_summary?path=/a"])
     expect(await member.command(command)).toBe(`Basic ${btoa("user:1")}`);
-  for (const command of ["monitor", "watch_summary?path=dump"])
+  for (const command of ["monitor", "server_stats?path=dump"])
     expect(await member.command(command)).toBe("none");
 });
 
