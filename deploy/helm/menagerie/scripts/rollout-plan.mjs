@@ -2,6 +2,8 @@
 
 /** A pod that has been unready for less time may be in an election or a restart, and return by itself. */
 export const DOWN_MS = 15_000;
+/** How long a cluster's DNS usually goes on returning the address of a pod that has been replaced. */
+export const DNS_CACHE_MS = 30_000;
 
 /**
  * @typedef {object} Pod One pod of the StatefulSet. A pod that does not exist yet is `terminating`.
@@ -45,7 +47,12 @@ export function nextStep(pods, { minReadyMs, hasSurplus }) {
   const young = pods.filter(({ stableMs }) => stableMs < minReadyMs);
   if (young.length > 0) return wait(`Waiting for ${names(young)} to stay ready for minReadySeconds.`);
   // The leader goes last, so that the leadership changes only once.
-  return { kind: "evict", pod: outdated.find(({ state }) => state !== "leader") ?? outdated[0] };
+  const pod = outdated.find(({ state }) => state !== "leader") ?? outdated[0];
+  // New pods have connected to the leader, but may need DNS to reach each other once it is gone.
+  const moved = pods.filter((each) => each !== pod && each.stableMs < DNS_CACHE_MS);
+  if (pod.state === "leader" && moved.length > 0)
+    return wait(`Waiting for DNS caches to learn the addresses of ${names(moved)} before the leader stops.`);
+  return { kind: "evict", pod };
 }
 
 /**

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 
-const { DOWN_MS, nextStep } = await import(
+const { DNS_CACHE_MS, DOWN_MS, nextStep } = await import(
   new URL("../../../../deploy/helm/menagerie/scripts/rollout-plan.mjs", import.meta.url).href
 );
 
@@ -11,6 +11,7 @@ const KINDS: Record<string, object> = {
   follower: UP,
   leader: { ...UP, state: "leader" },
   young: { ...UP, stableMs: 0 },
+  moved: { ...UP, stableMs: DNS_CACHE_MS - 1 },
   // Readiness lags behind the server, and a node that is cut off from the API makes its pods unready.
   failing: { ...UP, state: "unreachable" },
   cutOff: { ...UP, isReady: false },
@@ -38,6 +39,9 @@ it.each([
   ["follower follower leader", "evict zk-1"],
   ["follower+ follower+ leader", "evict zk-2"],
   ["follower+ young+ leader", "wait"],
+  // Only an election needs the new addresses.
+  ["follower moved+ leader", "evict zk-0"],
+  ["follower+ moved+ leader", "wait"],
   ["follower+ follower+ leader+", "done"],
   ["pending+ follower+ leader+", "wait"],
   ["leader", "evict zk-0"],
@@ -71,7 +75,7 @@ it("in every state of three pods, a serving pod is replaced only if the other tw
   const unsafe = states.filter((pods) => {
     const ordinal = /\d$/.exec(stepFor(pods.join(" ")))?.[0];
     if (ordinal === undefined || /^(looking|crashed|pending)$/.test(pods[Number(ordinal)]!)) return false;
-    return !pods.every((pod) => /^(follower|leader)/.test(pod));
+    return !pods.every((pod) => /^(follower|moved|leader)/.test(pod));
   });
   expect(unsafe).toEqual([]);
 });
