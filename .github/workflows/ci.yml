@@ -92,7 +92,7 @@ jobs:
       fail-fast: false
       matrix:
         include:
-          - steps: peers site windows
+          - { steps: peers site windows, privileged: true }
           - { steps: peers drills, privileged: true }
           - { steps: peers links catch-up, privileged: true }
           - { steps: peers scale, privileged: true }
