@@ -4,6 +4,7 @@ import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import { describe, expect, it } from "vitest";
 import { SessionExpiredError } from "../../../src/client/index.ts";
+import { SET_IF_UNCHANGED } from "../../../src/protocol/children-scan.ts";
 import {
   AtomicLong,
   LeaderLatch,
@@ -124,9 +125,9 @@ describe("values", () => {
     const direct = await world.client();
     const number = new AtomicLong(zk, "/number");
     await number.get();
-    const set = zk.set.bind(zk);
+    const set = zk[SET_IF_UNCHANGED].bind(zk);
     Object.assign(zk, {
-      set: (...args: Parameters<typeof set>) => {
+      [SET_IF_UNCHANGED]: (...args: Parameters<typeof set>) => {
         world.proxy.drop("toClient");
         return set(...args);
       },
