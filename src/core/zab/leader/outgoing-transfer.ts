@@ -21,6 +21,17 @@ const OBJECTIONS = {
     "declines, because no quorum could connect to it when it last tried to lead. Check its quorum port",
 } as const;
 
+/**
+ * Returns the followers that got no snapshot when they connected, or else the one that got it first. A log begins at such
+ * a snapshot, so as the leader, a later recipient might not be able to continue the scheduled backups.
+ */
+function withLongestLog(followers: readonly ServedLearner[]): ServedLearner[] {
+  const beginOf = ({ syncMode, servingSinceMs }: ServedLearner): number =>
+    syncMode === "SNAP" ? servingSinceMs : Number.NEGATIVE_INFINITY;
+  const earliest = Math.min(...followers.map(beginOf));
+  return followers.filter((each) => beginOf(each) === earliest);
+}
+
 /** Receives the end of an attempt. Exactly one method is called, unless the leader's role ends first. */
 export interface TransferListener {
   /**
@@ -260,8 +271,8 @@ export class OutgoingTransfer {
     // none of its members has replied by the deadline.
     const healthy = candidates.filter((each) => !attempt.impaired.has(each));
     const listed = healthy.filter((each) => mayKeepLeading(this.#context, each.sid));
-    const wanted = [listed, healthy, candidates].find((rank) =>
-      rank.some((each) => nowMs < this.nextDeadline || replied.includes(each)),
+    const wanted = [withLongestLog(listed), listed, withLongestLog(healthy), healthy, candidates].find(
+      (rank) => rank.some((each) => nowMs < this.nextDeadline || replied.includes(each)),
     );
     attempt.successor = replied.find((each) => wanted?.includes(each));
     if (this.#leavesNoQuorum()) return NO_QUORUM_LEFT;

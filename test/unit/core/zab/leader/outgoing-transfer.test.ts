@@ -73,6 +73,44 @@ test("the successor is told first, and then every Menagerie learner that serves"
   expect([calls, sent.map(({ link }) => link)]).toEqual([["directed: 4"], [4, 2, 3, 6]]);
 });
 
+test.each([
+  ["got no snapshot", { 2: 100, 3: 200, 5: 300 }, 4],
+  ["replies first among those without a snapshot", { 2: 100 }, 3],
+  ["got its snapshot first", { 2: 400, 3: 300, 4: 200, 5: 100 }, 5],
+])("the successor is the follower that %s", (_, snapshotTimes, successor) => {
+  const { calls, learners, reply, start } = leading();
+  for (const [link, servingSinceMs] of Object.entries(snapshotTimes))
+    Object.assign(learners.get(Number(link))!, { syncMode: "SNAP", servingSinceMs });
+  start();
+  reply([2, 3, 4, 5]);
+  expect(calls).toEqual([`directed: ${successor}`]);
+});
+
+test("a follower that got a snapshot takes over if it is requested, or the others are silent or impaired", () => {
+  const outcomeOf = (act: (parts: ReturnType<typeof leading>) => void) => {
+    const parts = leading();
+    for (const link of [2, 3, 4])
+      Object.assign(parts.learners.get(link)!, { syncMode: "SNAP", servingSinceMs: link });
+    act(parts);
+    return parts.calls;
+  };
+  const requested = outcomeOf(({ reply, start }) => {
+    start(3);
+    reply([2, 3]);
+  });
+  const silent = outcomeOf(({ reply, start, timeOut }) => {
+    start();
+    reply([3, 4]);
+    timeOut();
+  });
+  const impaired = outcomeOf(({ reply, start }) => {
+    start();
+    reply([5], { impairment: "slowDisk" });
+    reply([3, 2]);
+  });
+  expect([requested, silent, impaired]).toEqual([["directed: 3"], ["directed: 3"], ["directed: 2"]]);
+});
+
 test("server 0 can be requested", () => {
   const { calls, learners, reply, start, state } = leading();
   const five = membershipOf(5);
