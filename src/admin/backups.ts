@@ -24,6 +24,13 @@ export interface TakenSnapshot {
   read(): AsyncIterable<Uint8Array>;
 }
 
+/** The parameters of the command `restore`. */
+export interface RestoreOptions {
+  readonly keepsSessions?: boolean;
+  /** Whether to accept a snapshot that may be of another ensemble. */
+  readonly allowsUnrelated?: boolean;
+}
+
 /** The result of a restore. */
 export interface Restored {
   /** The last zxid in the snapshot. */
@@ -55,5 +62,5 @@ export interface Backups {
   rejection(credential: AdminCredential, isLocalProgram: boolean): string | undefined;
   read(caller: HttpCaller, query: BackupQuery): Promise<BackupReply>;
   snapshot(caller: HttpCaller): Promise<TakenSnapshot>;
-  restore(caller: HttpCaller, stream: AsyncIterable<Uint8Array>, keepsSessions: boolean): Promise<Restored>;
+  restore(caller: HttpCaller, stream: AsyncIterable<Uint8Array>, options: RestoreOptions): Promise<Restored>;
 }

@@ -77,13 +77,6 @@ function topCreations({ tree }: Database): Creation[] {
     .filter(({ czxid }) => czxid > 0);
 }
 
-/** Whether `current` has top-level znodes, and none of them stems from the same create as one in `backup`. */
-export function isUnrelated(current: Database, backup: Database): boolean {
-  const keyOf = ({ czxid, ctime }: Creation): string => `${czxid} ${ctime}`;
-  const own = new Set(topCreations(current).map(keyOf));
-  return own.size > 0 && !topCreations(backup).some((creation) => own.has(keyOf(creation)));
-}
-
 /** Describes how restored data differs from a checkpoint, or returns undefined if it does not. */
 export function mismatchOf(
   { zxid, znodes, sessions, digest, hasOrphan }: Totals,

@@ -5,15 +5,19 @@ import {
   type BackupReply,
   type Backups,
   type Restored,
+  type RestoreOptions,
   type TakenSnapshot,
 } from "../../admin/backups.ts";
 import type { HttpCaller } from "../../admin/dashboard-host.ts";
 import { NO_QUORUM, NOT_SERVING } from "../../admin/not-serving.ts";
+import type { Position } from "../../backup/checkpoint.ts";
 import type { Disk } from "../../base/ports.ts";
 import { type MemoryClaim, MemoryShortageError, UNLIMITED_MEMORY } from "../../base/working-memory.ts";
 import { hasRequiredLogin } from "../../core/access/port-policy.ts";
+import type { Database } from "../../core/tree/database.ts";
 import { zxidText } from "../../protocol/zxid.ts";
 import { identitiesOf, isNamedAdministrator } from "../admin/authorize-caller.ts";
+import { nextTurn } from "../timers.ts";
 import type { ServerBackupContext } from "./backup-context.ts";
 import { ExactSnapshot } from "./exact-snapshot.ts";
 
@@ -21,6 +25,10 @@ type Command = "snapshot" | "restore";
 
 const RESTORE_ADVICE =
   "Nothing was changed. A running server holds both trees during a restore: give it more memory, or restore into its data directory";
+const UNRELATED =
+  "This snapshot may be of another ensemble: it has none of this server's top-level znodes, and this server's log does not prove it to be its own. " +
+  "Nothing was changed. Check the snapshot and the server. To replace this server's data anyway, add allow_unrelated=true to the URL, " +
+  "or use `menagerie restore --allow-unrelated` of this server's version";
 const READ_BYTES = 256 * 1024;
 
 /** Runs the commands for backups. `snapshot` and `restore` run one at a time and within their rate limits. */
@@ -75,13 +83,20 @@ export class BackupService implements Backups {
     });
   }
 
-  restore(caller: HttpCaller, stream: AsyncIterable<Uint8Array>, keepsSessions: boolean): Promise<Restored> {
+  restore(
+    caller: HttpCaller,
+    stream: AsyncIterable<Uint8Array>,
+    { keepsSessions, allowsUnrelated }: RestoreOptions,
+  ): Promise<Restored> {
     const { config, ports, metrics, restorer, timeline } = this.#context;
     return this.#run("restore", config.admin.allowsRestore, caller, async () => {
       const startedMs = ports.clock.now().elapsedMs;
       this.#requireRestorable();
       const claim = (ports.workingMemory ?? UNLIMITED_MEMORY).claim("restore");
-      const { database, bytes, warnings } = await this.#receive(stream, claim).finally(() => claim.release());
+      const { database, bytes, warnings, lastWrite } = await this.#receive(stream, claim).finally(() =>
+        claim.release(),
+      );
+      if (!allowsUnrelated) await this.#requireRelated(database, lastWrite);
       const snapshotZxid = database.lastProcessedZxid;
       if (!keepsSessions) {
         const { checkpointOf } = await import("../../backup/checkpoint.ts");
@@ -135,6 +150,18 @@ export class BackupService implements Backups {
         `The snapshot cannot be read, and nothing was changed: ${(error as Error).message}`,
       );
     }
+  }
+
+  async #requireRelated(snapshot: Database, lastWrite: Position | undefined): Promise<void> {
+    const { machine, ports } = this.#context;
+    const { isForeign } = await import("../../backup/foreign-backup.ts");
+    const { serverSource } = await import("./server-source.ts");
+    const target = {
+      current: machine().database,
+      log: serverSource(this.#context),
+      nextTurn: () => nextTurn(ports.timer),
+    };
+    if (await isForeign(snapshot, target, lastWrite)) throw new BackupError(409, UNRELATED);
   }
 
   #requireRestorable(): void {

@@ -1,4 +1,5 @@
 import { BackupError } from "../../admin/backups.ts";
+import type { Position } from "../../backup/checkpoint.ts";
 import type { MemoryClaim } from "../../base/working-memory.ts";
 import { OPEN_ACL_ID } from "../../core/tree/acl-cache.ts";
 import type { Database } from "../../core/tree/database.ts";
@@ -28,6 +29,14 @@ export interface BackupLimits {
   readonly claim?: MemoryClaim;
 }
 
+/** What reading a snapshot has found. */
+export interface ReadBackup {
+  readonly bytes: number;
+  readonly warnings: readonly string[];
+  /** The newest write that one of its znodes records. */
+  readonly lastWrite: Position | undefined;
+}
+
 /**
  * Reads an uploaded snapshot into the empty `database` and verifies it. The snapshot may be compressed.
  *
@@ -37,7 +46,7 @@ export async function readBackup(
   stream: AsyncIterable<Uint8Array>,
   database: Database,
   { fieldBytesMax, bytesMax, claim }: BackupLimits,
-): Promise<{ readonly bytes: number; readonly warnings: readonly string[] }> {
+): Promise<ReadBackup> {
   const sink = new BackupSink(database);
   const decoder = new SnapshotDecoder(sink, { fieldBytesMax });
   let bytes = 0;
@@ -58,7 +67,7 @@ export async function readBackup(
     claim?.grow(growth);
   });
   decoder.finish();
-  return { bytes, warnings: sink.finish(decoder.lastZxid) };
+  return { bytes, warnings: sink.finish(decoder.lastZxid), lastWrite: sink.lastWrite };
 }
 
 async function decompress(
@@ -88,6 +97,7 @@ async function decompress(
 
 /** Fills a database from a snapshot that has no file name to give its zxid, and no log to complete it. */
 class BackupSink implements SnapshotSink {
+  lastWrite: Position | undefined;
   readonly #database: Database;
   readonly #aclIds = new Set([OPEN_ACL_ID]);
   #zxidMax = 0;
@@ -114,6 +124,8 @@ class BackupSink implements SnapshotSink {
       this.acl(aclId, CLOSED_ACL);
     }
     this.#zxidMax = Math.max(this.#zxidMax, stat.czxid, stat.mzxid, stat.pzxid);
+    if (stat.mzxid > (this.lastWrite?.zxid ?? 0))
+      this.lastWrite = { zxid: stat.mzxid as Zxid, timeMs: stat.mtime };
     this.#database.node(path, data, aclId, stat);
   }
 

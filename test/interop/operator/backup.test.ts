@@ -20,7 +20,9 @@ const adminAt = (port: number) => ({
 const answers = (port: number) => until("the AdminServer answers", () => getCommand(port, "/ruok"), 60_000);
 const call = (port: number, command: string, init: RequestInit = {}) =>
   fetch(`http://127.0.0.1:${port}/commands/${command}`, { headers, ...init });
-const restore = (port: number, body: ArrayBuffer) => call(port, "restore", { method: "POST", body });
+// The snapshots are of other ensembles. Apache ignores the parameter.
+const restore = (port: number, body: ArrayBuffer) =>
+  call(port, "restore?allow_unrelated=true", { method: "POST", body });
 
 async function standalone(kind: ServerKind) {
   const admin = await freePort();

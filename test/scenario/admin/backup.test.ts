@@ -12,6 +12,7 @@ async function withZnodes(fixture: AdminFixture, ...paths: string[]): Promise<Ad
   return fixture;
 }
 
+const UNRELATED = "?allow_unrelated=true";
 const backupOf = async (...paths: string[]) =>
   (await withZnodes(await startWithAdmin(), ...paths)).snapshot();
 const names = async (zk: Client) => [...(await zk.children("/")).children].sort().join(" ");
@@ -133,9 +134,8 @@ describe("restore", () => {
     }
     expect(disk.changes).toBe(changes);
     expect(await names(await target.client())).toBe("old zookeeper");
-    expect([(await target.restore(backup)).status, (await target.restore(backup)).status]).toEqual([
-      200, 429,
-    ]);
+    const restore = async () => (await target.restore(backup, UNRELATED)).status;
+    expect([await restore(), await restore()]).toEqual([200, 429]);
     expect(await target.command("monitor")).toMatchObject({
       restore_error_count: 5,
       restore_rate_limited_count: 1,
@@ -159,7 +159,7 @@ describe("restore", () => {
       const disk = newDisk();
       const target = await withZnodes(await startWithAdmin({}, { disk }), "/old1", "/old2");
       disk.cutPowerAt(disk.changes + cut);
-      const answer = await target.restore(backup).catch(() => undefined);
+      const answer = await target.restore(backup, UNRELATED).catch(() => undefined);
       isDone = !disk.isOff;
       if (isDone) expect(answer).toMatchObject({ status: 200 });
       for (const kind of ["lost", "kept", "torn", "reordered"] as const) {

@@ -16,7 +16,7 @@ export const snapshot: AdminCommand = {
   },
 };
 
-/** Replaces all data by the snapshot in the request's body, and ends its sessions unless `keep_sessions=true`. */
+/** Replaces all data by the snapshot in the request's body. */
 export const restore: AdminCommand = {
   aliases: ["rest"],
   method: "POST",
@@ -24,8 +24,10 @@ export const restore: AdminCommand = {
   requires: ADMINISTRATOR,
   takesStream: true,
   async run({ backups, caller, stream, parameters }) {
-    const keepsSessions = parameters.get("keep_sessions") === "true";
-    const { snapshotZxid, zxid, warnings } = await backups.restore(caller, stream, keepsSessions);
+    const { snapshotZxid, zxid, warnings } = await backups.restore(caller, stream, {
+      keepsSessions: parameters.get("keep_sessions") === "true",
+      allowsUnrelated: parameters.get("allow_unrelated") === "true",
+    });
     const fields = { last_zxid: snapshotZxid, ...(warnings.length > 0 && { warnings }) };
     return { ...respond(fields), headers: { restore_zxid: zxidText(zxid) } };
   },

@@ -116,8 +116,8 @@ export class RemoteServer implements Source {
 
   /** Replaces all data by a snapshot, and returns the zxid of that change in hex. */
   async restore(snapshot: Chunks): Promise<{ zxid: string; warnings: readonly string[] }> {
-    // The caller has already ended the sessions that the user does not want to keep.
-    const response = await this.#call("restore?keep_sessions=true", snapshot);
+    // The caller has already ended the sessions that the user does not want to keep, and checked whose data this is.
+    const response = await this.#call("restore?keep_sessions=true&allow_unrelated=true", snapshot);
     const { error, warnings = [] } = await this.#json(response);
     if (response.statusCode !== 200 || error) throw this.#rejected(`did not confirm the restore: ${error}`);
     return { zxid: String(response.headers.restore_zxid), warnings };

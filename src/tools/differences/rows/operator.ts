@@ -68,7 +68,7 @@ export const OPERATOR_ROWS: readonly Difference[] = [
   {
     case: "`restore`",
     apache: "changes one server's memory; the zxid can go back",
-    menagerie: "is durable, deletes the old files, and continues at a higher zxid",
+    menagerie: "is durable, sets the old files aside, and continues at a higher zxid",
     why: "a restart must not bring old data back",
     check: adminCommand("restore"),
   },

@@ -178,7 +178,7 @@ describe("the source of a backup", () => {
       "/leader undefined",
       "/members undefined",
       "/backup?part=checkpoint ip",
-      "/restore?keep_sessions=true ip snapshot",
+      "/restore?keep_sessions=true&allow_unrelated=true ip snapshot",
     ]);
     await expect((await followerOf(leader.url.replace("http", "https"))).leader()).rejects.toMatchObject(
       rejection("of server 2 to --admin"),

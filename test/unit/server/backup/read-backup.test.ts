@@ -55,7 +55,7 @@ test("a value above the server's limit names the option", async () => {
 
 test("a flipped bit in any byte is detected", async () => {
   const bytes = snapshot();
-  expect(await read(bytes)).toEqual({ bytes: bytes.length, warnings: [] });
+  expect(await read(bytes)).toEqual({ bytes: bytes.length, warnings: [], lastWrite: { zxid: 1, timeMs: 0 } });
   for (let at = 0; at < bytes.length; at++) {
     await expect(read(bytes.with(at, bytes[at]! ^ (1 << (at % 8)))), `byte ${at}`).rejects.toThrow();
   }

@@ -157,7 +157,7 @@ describe("the commands for backups", () => {
       clock,
       release,
       snapshot: () => backups.snapshot(CALLER),
-      restoreNothing: () => backups.restore(CALLER, (async function* () {})(), false),
+      restoreNothing: () => backups.restore(CALLER, (async function* () {})(), {}),
     };
   }
 
