@@ -372,8 +372,9 @@ export abstract class ZnodeMethods extends SessionMethods {
   [MULTI_IF_UNCHANGED](
     operations: readonly WriteOp[],
     znodes: readonly ZnodeIdentity[],
+    options: CallOptions = {},
   ): Promise<{ results: WriteResults<readonly WriteOp[]> } | undefined> {
-    return multiIfUnchanged(this.#context, operations, znodes, {});
+    return multiIfUnchanged(this.#context, operations, znodes, options);
   }
 
   /** @internal */
@@ -382,7 +383,12 @@ export abstract class ZnodeMethods extends SessionMethods {
   }
 
   /** @internal */
-  [SET_IF_UNCHANGED](path: string, data: Data, stat: Stat, options: CallOptions): Promise<Stat> {
+  [SET_IF_UNCHANGED](
+    path: string,
+    data: Data,
+    stat: Pick<Stat, "czxid" | "version">,
+    options: CallOptions,
+  ): Promise<Stat> {
     return setIfUnchanged(this.#context, path, data, stat, options);
   }
 

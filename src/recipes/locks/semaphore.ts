@@ -1,5 +1,6 @@
 import { type Complete, checkNoSurplus, type OptionsOf, options } from "../../base/arguments/index.ts";
 import { type Client, MisuseError } from "../../client/index.ts";
+import { SET_IF_UNCHANGED } from "../../protocol/children-scan.ts";
 import { ignoreCode, isCode } from "../../protocol/is-code.ts";
 import { childOf } from "../../protocol/path.ts";
 import { Hold } from "../holds/hold.ts";
@@ -196,7 +197,7 @@ export class Semaphore {
         throw new MisuseError(
           `${this.path} has ${found} leases, not ${wanted}: all participants must use the same maxLeases`,
         );
-      const store = () => this.#client.set(this.path, wanted, { version: stat.version, ...deadline.options });
+      const store = () => this.#client[SET_IF_UNCHANGED](this.path, wanted, stat, deadline.options);
       await retryAcrossSessions(this.#client, store, deadline).catch(ignoreCode("BADVERSION"));
     }
   }

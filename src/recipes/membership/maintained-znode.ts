@@ -1,5 +1,6 @@
 import type { CallOptions, Client, Data, GetResult, Stat, Zxid } from "../../client/index.ts";
-import { ignoreCode } from "../../protocol/is-code.ts";
+import { PREFETCH_OFFER, SET_IF_UNCHANGED } from "../../protocol/children-scan.ts";
+import { ignoreCode, isCode } from "../../protocol/is-code.ts";
 import type { Deadline } from "../shared/deadline.ts";
 import type { Lifecycle } from "../shared/lifecycle.ts";
 import { isEnded, isSession, isSessionExpired } from "../shared/retry.ts";
@@ -81,7 +82,7 @@ export class MaintainedZnode implements ZnodeUser {
     return this.options.hasData && !(this.isDataInitial && this.#isLeft);
   }
 
-  hasMissed({ czxid, version }: Stat): boolean {
+  hasMissed({ czxid, version }: Pick<Stat, "czxid" | "version">): boolean {
     if (this.follower === undefined) return false;
     if (this.#seen?.czxid === czxid) return version > this.#seen.version;
     return version > 0 || (this.options.mode === "persistent" && czxid !== this.createdZxid);
@@ -130,6 +131,7 @@ export class MaintainedZnode implements ZnodeUser {
     try {
       for (;;) {
         await lifecycle.retry(() => owner.ensure(this, deadline), deadline, isFinal);
+        if (this.follower !== undefined) this.#client[PREFETCH_OFFER]();
         await this.wakeup.wait(deadline);
       }
     } finally {
@@ -166,13 +168,13 @@ export class MaintainedZnode implements ZnodeUser {
 
   /** Waits until the znode exists, and writes the newest data. If the znode is gone, it waits for the next one. */
   async #write(newest: () => Data, deadline: Deadline): Promise<void> {
-    const send = (options: CallOptions) =>
-      this.follower === undefined
-        ? this.#client.set(this.#path, newest(), options)
-        : this.#setAfterEdits(newest, options, deadline);
     for (;;) {
       const znode = this.#znode ?? (await this.lifecycle.waitForWork(() => this.#znode, deadline));
       const { owner } = this.#run!;
+      const send = (options: CallOptions) =>
+        this.follower === undefined
+          ? this.#client.set(this.#path, newest(), options)
+          : this.#setAfterEdits(znode.stat.czxid, newest, options, deadline);
       const isCurrent = owner.state === "present" && this.isRunning && this.wakeup.isUnchanged(this.#path);
       if ((await writeTo(this.#client, znode, { isCurrent }, deadline, send)) === "written") return;
       owner.forget(znode);
@@ -181,16 +183,30 @@ export class MaintainedZnode implements ZnodeUser {
   }
 
   /** Writes on the condition that no edit has come since the last one that `newest` includes. */
-  async #setAfterEdits(newest: () => Data, options: CallOptions, deadline: Deadline): Promise<void> {
+  async #setAfterEdits(
+    czxid: Zxid,
+    newest: () => Data,
+    options: CallOptions,
+    deadline: Deadline,
+  ): Promise<void> {
     const { owner } = this.#run!;
-    const czxid = owner.znode?.stat.czxid;
-    let version = this.#seen !== undefined && this.#seen.czxid === czxid ? this.#seen.version : 0;
+    const once = { ...options, retry: false };
+    // Another client's znode can hold an edit at version 0.
+    if (this.hasMissed({ czxid, version: 0 })) {
+      const found = await this.#client.get(this.#path, once).catch(ignoreCode("NOAUTH"));
+      if (found?.stat.czxid === czxid) owner.passOn(this, found);
+    }
+    let version = this.#seen?.czxid === czxid ? this.#seen.version : 0;
     for (;;) {
-      const stat = await this.#client
-        .set(this.#path, newest(), { ...options, version, retry: false })
+      const stat = await this.#client[SET_IF_UNCHANGED](this.#path, newest(), { czxid, version }, once)
+        .catch((error) => {
+          if (!isCode(error, "NOAUTH")) throw error;
+          // The comparison needs the permission to read, which the write does not.
+          return this.#client.set(this.#path, newest(), { ...once, version });
+        })
         .catch(ignoreCode("BADVERSION"));
       if (stat !== undefined) return void (this.#seen = stat);
-      const found = await this.#client.get(this.#path, { ...options, retry: false });
+      const found = await this.#client.get(this.#path, once);
       if (found.stat.czxid !== czxid) throw znodeError("NONODE", this.#path);
       owner.passOn(this, found);
       version = found.stat.version;

@@ -9,6 +9,7 @@ import {
   type Stat,
   type Zxid,
 } from "../../client/index.ts";
+import { PREFETCH_OFFER, SET_IF_UNCHANGED } from "../../protocol/children-scan.ts";
 import { ignoreCode, isCode } from "../../protocol/is-code.ts";
 import { inTurn } from "../shared/conflicts.ts";
 import { Deadline } from "../shared/deadline.ts";
@@ -354,12 +355,13 @@ export class PathOwner {
     const data = user.data.toSend();
     try {
       const read = { ...deadline.options, linearizable: true, retry: false };
+      this.#client[PREFETCH_OFFER]();
       const found = await this.#client.get(this.#path, read);
       const isReplaceable = this.#unwritten.has(user) || includesData(rejected, found.data);
       if (isReplaceable && !includesData([data], found.data)) {
         if (user.takesOver || this.#isOwn(stat)) {
           user.isIrreversible = true;
-          await this.#client.set(this.#path, data, { version: stat.version, ...deadline.options });
+          await this.#client[SET_IF_UNCHANGED](this.#path, data, stat, deadline.options);
         } else if (!user.hasExisted) throw znodeError("NODEEXISTS", this.#path, OTHER_DATA);
       }
     } catch (error) {

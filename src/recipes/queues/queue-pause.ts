@@ -2,6 +2,7 @@
 // an attempt, so the servers decide whether the attempt or the pause comes first.
 import { integer, nonEmptyString, options } from "../../base/arguments/index.ts";
 import { type Client, op, type WriteOp } from "../../client/index.ts";
+import { PREFETCH_OFFER, SET_IF_UNCHANGED } from "../../protocol/children-scan.ts";
 import { isCode } from "../../protocol/is-code.ts";
 import type { Deadline } from "../shared/deadline.ts";
 import { parseStored } from "../shared/stored-json.ts";
@@ -37,6 +38,7 @@ export function storePause(
   const data = pause === undefined ? "" : JSON.stringify(pause);
   return retryWrite(client, deadline, async () => {
     for (;;) {
+      client[PREFETCH_OFFER]();
       // A server that is behind could show the wanted state after another client has ended it.
       const stored = await readLatest(client, locks, deadline);
       const before = parsePause(stored?.data);
@@ -46,8 +48,7 @@ export function storePause(
         continue;
       }
       try {
-        const { version } = stored.stat;
-        await sendWrite(client, deadline, (call) => client.set(locks, data, { version, ...call }));
+        await sendWrite(client, deadline, (call) => client[SET_IF_UNCHANGED](locks, data, stored.stat, call));
         return before;
       } catch (error) {
         if (!isCode(error, "BADVERSION", "NONODE")) throw error;

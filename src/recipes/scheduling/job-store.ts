@@ -1,12 +1,16 @@
 import { boolean, integer, listOf, parts, type Schema, string, typed } from "../../base/arguments/index.ts";
 import {
   AbortedError,
+  type CallOptions,
   type Client,
   DeadlineError,
   InvalidDataError,
   op,
   type Stat,
+  type WriteOp,
+  type WriteResults,
 } from "../../client/index.ts";
+import { MULTI_IF_UNCHANGED, PREFETCH_OFFER, SET_IF_UNCHANGED } from "../../protocol/children-scan.ts";
 import { ignoreCode, isCode } from "../../protocol/is-code.ts";
 import { childOf, nameOf } from "../../protocol/path.ts";
 import type { Deadline } from "../shared/deadline.ts";
@@ -82,6 +86,8 @@ export interface Claim {
   readonly startWithinMs: number;
   /** The record that the claim replaces. Set once the claim may have been written. */
   replaced?: JobRecord | undefined;
+  /** The lock that the claim has obtained. */
+  lock?: OwnedZnode | undefined;
   /** Set if the claim also blocks the due times between this one and the next that is claimed. */
   blockedAfterMs?: number | undefined;
   /** Set if a fast clock has claimed the due time long ago. */
@@ -113,7 +119,7 @@ export const JOB_RECORD: Schema<JobRecord> = parts({
 }) as Schema<unknown> as Schema<JobRecord>;
 
 /**
- * The znodes of a scheduled job. One txn adds a due time to `last-run`, on condition of its version, and creates the
+ * The znodes of a scheduled job. One txn adds a due time to `last-run`, on condition that it is unchanged, and creates the
  * ephemeral `running`. The first prevents a repeat, and the second an overlap. Each method may be retried after any error.
  */
 export class JobStore {
@@ -138,6 +144,7 @@ export class JobStore {
     let awaitedId: string | undefined;
     let hasCurrentTime = false;
     for (let isFirst = true; ; isFirst = false) {
+      client[PREFETCH_OFFER]();
       // Later reads follow a write or an event, which the server has already applied.
       const stored = await this.#readRecord(deadline, isFirst);
       if (stored === undefined) {
@@ -198,7 +205,7 @@ export class JobStore {
       ] as const;
       try {
         const [, created] = await sendWrite(client, deadline, (options) =>
-          client.multi(ops, { ...options, retry: false }),
+          this.#multiIfUnchanged(stat, ops, options),
         );
         claim.replaced = before;
         // Some Apache releases return no Stat from a txn. The next turn then reads it.
@@ -247,17 +254,31 @@ export class JobStore {
     change: Partial<JobRecord>,
     deadline: Deadline,
   ): Promise<Stat | undefined> {
-    return this.#client
-      .set(this.#recordPath, JSON.stringify({ ...record, ...change }), {
-        ...deadline.options,
-        version: stat.version,
-      })
-      .catch(ignoreCode("BADVERSION", "NONODE"));
+    const data = JSON.stringify({ ...record, ...change });
+    const written = this.#client[SET_IF_UNCHANGED](this.#recordPath, data, stat, deadline.options);
+    return written.catch(ignoreCode("BADVERSION", "NONODE"));
   }
 
-  /** Tells the other machines that the claim `id` is final. If this write is lost, they only wait for longer. */
-  noteStart(id: string): void {
-    this.#client.set(this.#lockPath, id, { version: 0, retry: false }).catch(() => {});
+  /** Sends a txn once. It also fails with BADVERSION if the record has been created again since it had this Stat. */
+  async #multiIfUnchanged<T extends readonly WriteOp[]>(
+    stat: Stat | undefined,
+    ops: T,
+    options: CallOptions,
+  ): Promise<WriteResults<T>> {
+    const once = { ...options, retry: false };
+    const compared = stat && {
+      path: this.#recordPath,
+      czxid: stat.czxid,
+      version: stat.version,
+      aversion: -1,
+    };
+    const reply = compared && (await this.#client[MULTI_IF_UNCHANGED](ops, [compared], once));
+    return (reply?.results as WriteResults<T> | undefined) ?? this.#client.multi(ops, once);
+  }
+
+  /** Tells the other machines that the claim is final. If this write is lost, they only wait for longer. */
+  noteStart({ id, lock }: Claim): void {
+    this.#client[SET_IF_UNCHANGED](this.#lockPath, id, lock!.stat, { retry: false }).catch(() => {});
   }
 
   /** Changes the record and deletes the lock, each only if it still belongs to the claim `id`. */
@@ -277,7 +298,7 @@ export class JobStore {
           : op.check(this.#recordPath, condition);
       const ops = [...(stored ? [write] : []), ...(lock ? [op.delete(this.#lockPath)] : [])];
       try {
-        await this.#client.multi(ops, { ...deadline.options, retry: false });
+        await this.#multiIfUnchanged(stored?.stat, ops, deadline.options);
         return;
       } catch (error) {
         if (!isCode(error, "BADVERSION", "NONODE")) throw error;

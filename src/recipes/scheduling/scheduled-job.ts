@@ -262,6 +262,7 @@ export class ScheduledJob implements AsyncDisposable {
     for (;;) {
       const lock = await this.#retry(() => this.#store.claim(claim, deadline), deadline);
       if (typeof lock === "string") return lock;
+      claim.lock = lock;
       const hold = new Hold(this.#client, lock, this.#options);
       // Work that releases its hold out of habit must not let the next run start early.
       if (hold.isHeld) return hold.reenter();
@@ -303,10 +304,11 @@ export class ScheduledJob implements AsyncDisposable {
     };
   }
 
-  #confirm({ id, dueMs, replaced, blockedAfterMs }: Claim): void {
+  #confirm(claim: Claim): void {
+    const { dueMs, replaced, blockedAfterMs } = claim;
     const report = (missedMs: number, reason: MissedRunError["reason"]): void =>
       this.#lifecycle.report(new MissedRunError(this.path, missedMs, reason));
-    this.#store.noteStart(id);
+    this.#store.noteStart(claim);
     if (replaced?.run?.outcome === "running") report(replaced.run.dueMs, "lost");
     for (const missedMs of replaced?.abandoned ?? []) if (missedMs !== dueMs) report(missedMs, "abandoned");
     if (blockedAfterMs !== undefined) report(blockedAfterMs, "clock");

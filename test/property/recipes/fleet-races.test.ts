@@ -1,5 +1,6 @@
 // Scheduled jobs and partition workers whose znodes change between two of their steps.
 import { expect } from "vitest";
+import { MULTI_IF_UNCHANGED } from "../../../src/protocol/children-scan.ts";
 import { beforeCall } from "../../support/clients/before-call.ts";
 import { abortOf } from "../../support/recipes/actor.ts";
 import { type Process, scenario, within } from "../../support/recipes/scenario.ts";
@@ -22,7 +23,7 @@ async function deleteChildren({ zk }: Process, path: string): Promise<void> {
 }
 
 scenario("a job runs although its record is deleted just before the claim", async (a, b) => {
-  beforeCall(a.zk, "multi", "running", () => b.zk.delete(`${P}/last-run`));
+  beforeCall(a.zk, MULTI_IF_UNCHANGED, "running", () => b.zk.delete(`${P}/last-run`));
   expect(await new a.recipes.ScheduledJob(a.zk, P).run(1, () => 7)).toEqual({ hasRun: true, value: 7 });
 });
 
@@ -30,14 +31,14 @@ for (const name of ["running", "last-run"])
   scenario(`a run ends cleanly although ${name} is deleted just before`, async (a, b) => {
     const errors: unknown[] = [];
     const job = new a.recipes.ScheduledJob(a.zk, P, { onError: (error) => errors.push(error) });
-    beforeCall(a.zk, "multi", "succeeded", () => b.zk.delete(`${P}/${name}`));
+    beforeCall(a.zk, MULTI_IF_UNCHANGED, "succeeded", () => b.zk.delete(`${P}/${name}`));
     await job.run(1, () => {});
     expect((await job.lastRun())?.outcome).toBe(name === "running" ? "succeeded" : undefined);
     expect([await a.zk.ephemerals(), errors]).toEqual([[], []]);
   });
 
 scenario("a due time that another machine has finished during the claim does not run again", async (a, b) => {
-  beforeCall(a.zk, "multi", "running", () => new b.recipes.ScheduledJob(b.zk, P).run(1, () => {}));
+  beforeCall(a.zk, MULTI_IF_UNCHANGED, "running", () => new b.recipes.ScheduledJob(b.zk, P).run(1, () => {}));
   expect(await new a.recipes.ScheduledJob(a.zk, P).run(1, () => {})).toEqual({
     hasRun: false,
     reason: "claimed",

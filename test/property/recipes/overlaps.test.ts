@@ -159,7 +159,7 @@ scenario("close deletes a STATIC instance that was updated while it was created 
   faultAt(a, CREATE, "stall", 200);
   await b.zk.delete(path);
   await a.sleep(100);
-  faultAt(a, SET, "loseReply", 1000);
+  faultAt(a, [OpCode.multi], "loseReply", 1000);
   const updated = resultOf(own.update({ port: 81 }));
   await a.sleep(400);
   expect((await b.zk.exists(path))?.version).toBe(1);

@@ -1,14 +1,6 @@
 // Identities that belong to no session. The contract test has the others.
 import { expect } from "vitest";
-import {
-  CREATE,
-  faultAt,
-  type Process,
-  resultOf,
-  SET,
-  scenario,
-  UPDATE,
-} from "../../support/recipes/scenario.ts";
+import { CREATE, faultAt, type Process, resultOf, scenario, UPDATE } from "../../support/recipes/scenario.ts";
 
 const PATH = "/recipe";
 const REPORT = [
@@ -33,9 +25,9 @@ for (const serviceType of ["STATIC", "PERMANENT"] as const)
     const register = ({ recipes, zk, id }: Process) =>
       new recipes.ServiceDiscovery(zk, PATH).register({ name: "web", id: "1", address: id, serviceType });
     const first = await register(a);
-    faultAt(a, SET, "loseRequest", 100);
+    faultAt(a, UPDATE, "loseRequest", 100);
     await first.update({ port: 1 });
-    faultAt(a, SET, "loseReply", 100);
+    faultAt(a, UPDATE, "loseReply", 100);
     await first.update({ port: 2 });
     await a.sleep(100);
     expect(a.reports).toEqual([]);
@@ -55,7 +47,7 @@ const reportsOf = (...all: Process[]) => all.flatMap(({ reports }) => reports.ma
 
 scenario("a STATIC twin is reported after an update that was lost", async (a, b) => {
   const first = await register(a);
-  faultAt(a, SET, "loseRequest", 500);
+  faultAt(a, UPDATE, "loseRequest", 500);
   expect(await resultOf(first.update({ port: 1 }, { deadlineMs: 100 }))).not.toBe("ok");
   await a.sleep(10_000);
   await register(b);

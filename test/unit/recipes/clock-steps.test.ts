@@ -1,5 +1,6 @@
 // The wall clock is a year ahead or in 2000 for a while. After its correction, each recipe must work as usual.
 import { describe, expect, test, vi } from "vitest";
+import { SET_IF_UNCHANGED } from "../../../src/protocol/children-scan.ts";
 import { Lease, MultiLease } from "../../../src/recipes/locks/lease.ts";
 import { WorkerQueue } from "../../../src/recipes/queues/worker-queue.ts";
 import { ScheduledJob } from "../../../src/recipes/scheduling/scheduled-job.ts";
@@ -95,7 +96,7 @@ test("with correct clocks, a superseded due time writes nothing", async () => {
   const { zk } = await instantServer();
   const job = new ScheduledJob(zk, "/job");
   await job.run(Date.now(), () => {});
-  const set = vi.spyOn(zk, "set");
+  const set = vi.spyOn(zk, SET_IF_UNCHANGED);
   expect(await job.run(Date.now() - 1, () => {})).toEqual({ hasRun: false, reason: "superseded" });
   expect(set).not.toHaveBeenCalled();
 });

@@ -1,7 +1,8 @@
 // An operator edits the znode of a registered instance.
 import { expect } from "vitest";
+import { SET_IF_UNCHANGED } from "../../../../src/protocol/children-scan.ts";
 import { beforeCall } from "../../../support/clients/before-call.ts";
-import { faultAt, offline, type Process, SET, scenario } from "../../../support/recipes/scenario.ts";
+import { faultAt, offline, type Process, scenario, UPDATE } from "../../../support/recipes/scenario.ts";
 
 const ZNODE = "/services/web/1";
 const WEB = { name: "web", id: "1", address: "host", payload: { load: 0 } };
@@ -29,7 +30,7 @@ for (const serviceType of ["DYNAMIC", "STATIC"] as const) {
 
   scenario(`an edit just before the write of a ${serviceType} instance is kept`, async (a, b) => {
     const registration = await register(a);
-    beforeCall(a.zk, "set", ZNODE, () => edit(b, { enabled: false }));
+    beforeCall(a.zk, SET_IF_UNCHANGED, ZNODE, () => edit(b, { enabled: false }));
     await registration.update({ port: 80 });
     expect(await stored(b)).toMatchObject({ enabled: false, port: 80 });
   });
@@ -37,7 +38,7 @@ for (const serviceType of ["DYNAMIC", "STATIC"] as const) {
   for (const fault of ["loseRequest", "loseReply"] as const)
     scenario(`the repeated update of a ${serviceType} instance keeps an edit (${fault})`, async (a, b) => {
       const registration = await register(a);
-      faultAt(a, SET, fault, 1000);
+      faultAt(a, UPDATE, fault, 1000);
       const updated = registration.update({ port: 80 });
       await b.sleep(500);
       await edit(b, { enabled: false });

@@ -132,7 +132,7 @@ for (const [maxLeases, result] of [
   scenario(
     `a kazoo semaphore of ${maxLeases} that loses the race to store its size to one of 2: ${result}`,
     async (a, b) => {
-      beforeCall(a.zk, "set", P, () => b.zk.set(P, "2"));
+      beforeCall(a.zk, SET_IF_UNCHANGED, P, () => b.zk.set(P, "2"));
       expect(await resultOf(new a.recipes.Semaphore(a.zk, P, { maxLeases, layout: "kazoo" }).acquire())).toBe(
         result,
       );

@@ -9,8 +9,8 @@ import {
   offline,
   type Process,
   resultOf,
-  SET,
   scenario,
+  UPDATE,
   within,
 } from "../../../support/recipes/scenario.ts";
 
@@ -100,7 +100,7 @@ for (const fault of ["repeated leave", "expiry"])
 
 for (const [name, ops] of [
   ["release", DELETE],
-  ["write", SET],
+  ["write", UPDATE],
 ] as const)
   scenario(`a lease that is obtained has not ended: outage at ${name}`, async (a) => {
     const lease = new a.recipes.Lease(a.zk, P, { holder: "a", durationMs: 5000, wallClock: () => a.nowMs });

@@ -1,6 +1,7 @@
 // The later runs of scheduled jobs and partition handlers, after earlier ones have ended in various ways.
 import { expect } from "vitest";
 import { op } from "../../../../src/client/index.ts";
+import { MULTI_IF_UNCHANGED } from "../../../../src/protocol/children-scan.ts";
 import { OpCode } from "../../../../src/protocol/opcode.ts";
 import { beforeCall } from "../../../support/clients/before-call.ts";
 import { abortOf, treeOf } from "../../../support/recipes/actor.ts";
@@ -17,7 +18,7 @@ scenario("lastRun does not take a run that ends between its two reads for a lost
 
 scenario("a run stores its outcome although the record is rewritten just before", async (a, b) => {
   const job = new a.recipes.ScheduledJob(a.zk, P);
-  beforeCall(a.zk, "multi", "succeeded", () => b.zk.updateText(`${P}/last-run`, (text) => text));
+  beforeCall(a.zk, MULTI_IF_UNCHANGED, "succeeded", () => b.zk.updateText(`${P}/last-run`, (text) => text));
   await job.run(1, () => {});
   expect([(await job.lastRun())?.outcome, await a.zk.ephemerals()]).toEqual(["succeeded", []]);
 });
@@ -29,7 +30,7 @@ scenario("a run frees its lock although the record was damaged meanwhile", async
 
 scenario("the delayed end of a run does not delete the lock of its successor", async (a, b) => {
   const next = new b.recipes.ScheduledJob(b.zk, P);
-  beforeCall(a.zk, "multi", "succeeded", async () => {
+  beforeCall(a.zk, MULTI_IF_UNCHANGED, "succeeded", async () => {
     await b.zk.delete(`${P}/running`);
     await within(
       b,
@@ -45,7 +46,7 @@ scenario(
   "a due time waits for the end of the previous run to be stored, and an older one does not displace it",
   async (a) => {
     const job = new a.recipes.ScheduledJob(a.zk, P);
-    beforeCall(a.zk, "multi", "succeeded", () => a.sleep(500));
+    beforeCall(a.zk, MULTI_IF_UNCHANGED, "succeeded", () => a.sleep(500));
     await within(
       a,
       100,

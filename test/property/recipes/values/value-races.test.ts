@@ -104,7 +104,7 @@ scenario(
 for (const rival of [op.delete(P), op.set(P, "rival")])
   scenario(`a node stores its data although a rival's ${rival.type} precedes that write`, async (a, b) => {
     await b.zk.create(P, { data: "old" });
-    beforeCall(a.zk, "set", P, () => b.zk.multi([rival]));
+    beforeCall(a.zk, SET_IF_UNCHANGED, P, () => b.zk.multi([rival]));
     await new a.recipes.PersistentNode(a.zk, P, {
       mode: "persistent",
       onClose: "delete",

@@ -2,6 +2,7 @@ import { once } from "node:events";
 import cron from "node-cron";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { op } from "../../../../src/client/index.ts";
+import { MULTI_IF_UNCHANGED } from "../../../../src/protocol/children-scan.ts";
 import { CronCoordinator, ScheduledJob, type ScheduledJobOptions } from "../../../../src/recipes/index.ts";
 import { Fleet, gate, type Machine, soon } from "./fleet.ts";
 
@@ -28,8 +29,8 @@ export function jobSuite(address: () => string): void {
 
   /** Resolves once the servers have applied the claim that `run` makes, but its reply is lost. */
   async function loseClaimReply<T>(a: Scheduler, b: Scheduler, run: () => T): Promise<{ result: T }> {
-    const multi = a.zk.multi.bind(a.zk);
-    vi.spyOn(a.zk, "multi").mockImplementationOnce((...args) => {
+    const multi = a.zk[MULTI_IF_UNCHANGED].bind(a.zk);
+    vi.spyOn(a.zk, MULTI_IF_UNCHANGED).mockImplementationOnce((...args) => {
       a.proxy.drop("toClient");
       return multi(...args);
     });

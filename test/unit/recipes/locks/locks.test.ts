@@ -1,5 +1,6 @@
 import { describe, expect, test, vi } from "vitest";
 import { DeadlineError } from "../../../../src/client/errors.ts";
+import { SET_IF_UNCHANGED } from "../../../../src/protocol/children-scan.ts";
 import { DoubleBarrier } from "../../../../src/recipes/barriers/double-barrier.ts";
 import { Contention } from "../../../../src/recipes/holds/contention.ts";
 import { exclusiveRules } from "../../../../src/recipes/holds/election-rules.ts";
@@ -138,7 +139,7 @@ describe("a semaphore", () => {
     "does not overwrite a limit that is stored during %s",
     async (call) => {
       const { zk, other } = await observedServer();
-      beforeCall(zk, "set", "", () => other.set("/s", "3"));
+      beforeCall(zk, SET_IF_UNCHANGED, "", () => other.set("/s", "3"));
       await expect(new Semaphore(zk, "/s", { maxLeases: 2, layout: "kazoo" })[call]()).rejects.toThrow(
         "has 3 leases, not 2",
       );

@@ -1,6 +1,7 @@
 import { describe, expect, test, vi } from "vitest";
 import { AbortedError, DeadlineError } from "../../../../src/client/errors.ts";
 import { op } from "../../../../src/client/index.ts";
+import { SET_IF_UNCHANGED } from "../../../../src/protocol/children-scan.ts";
 import { MaintainedZnode } from "../../../../src/recipes/membership/maintained-znode.ts";
 import {
   PersistentNode,
@@ -256,7 +257,7 @@ test("an update that times out after its event is undone, but not over a later w
     beforeCall(zk, "set", "", async () => {
       await other.set("/n", "b");
       await nextTurn();
-      if (expected === "later") beforeCall(zk, "set", "", () => other.set("/n", "later"));
+      if (expected === "later") beforeCall(zk, SET_IF_UNCHANGED, "", () => other.set("/n", "later"));
       throw new DeadlineError("late", "unknown");
     });
     await valueOrError(started.setData("b"));

@@ -1,5 +1,6 @@
 import { describe, expect, test, vi } from "vitest";
 import { ClosedError } from "../../../../src/client/errors.ts";
+import { MULTI_IF_UNCHANGED } from "../../../../src/protocol/children-scan.ts";
 import { hasRunEarly } from "../../../../src/recipes/scheduling/claims.ts";
 import { CronCoordinator } from "../../../../src/recipes/scheduling/cron-coordinator.ts";
 import { handicapOf, waitOf } from "../../../../src/recipes/scheduling/failing-machines.ts";
@@ -180,7 +181,7 @@ test.each(["{", ""])("a run releases its lock if the record has become %j", asyn
 test("a claim that its scheduler has dropped is left to other machines", async () => {
   const { zk, other, job } = await start();
   const stop = new AbortController();
-  beforeCall(zk, "multi", "", () => stop.abort(DROPPED));
+  beforeCall(zk, MULTI_IF_UNCHANGED, "", () => stop.abort(DROPPED));
   expect(await job.run(START_MS, () => 1, { signal: stop.signal })).toEqual({
     hasRun: false,
     reason: "unavailable",
