@@ -207,6 +207,13 @@ export interface AdminCredential {
   readonly certificate?: CertificateNames | undefined;
 }
 
+/** The caller of a command whose lists depend on who asks. */
+export interface ListingCaller {
+  readonly credentials: readonly AdminCredential[];
+  /** How it has reached the AdminServer. Undefined for a four-letter word, which has arrived at a client port. */
+  readonly arrival?: HttpCaller;
+}
+
 /** `unauthenticated`: unknown scheme or rejected credential. `unauthorized`: known, but lacks a permission. */
 export type AuthorizationResult = "authorized" | "unauthenticated" | "unauthorized";
 
@@ -241,24 +248,28 @@ export interface AdminView {
   nodeCount(): number;
   digestLog(): Iterable<DigestEntry>;
   /**
-   * With a `caller`, this listing and those of the watches leave out the paths that ACLs or rules hide from it, and call
-   * `onHidden` for each.
+   * With a `caller`, this listing and those of the watches leave out the paths that it could not find as a client,
+   * and call `onHidden` for each.
    */
-  ephemerals(caller?: readonly AdminCredential[], onHidden?: () => void): EphemeralListing;
+  ephemerals(caller?: ListingCaller, onHidden?: () => void): EphemeralListing;
   sessions(): SessionListing;
 
   connections(): Iterable<ConnectionInfo>;
-  /** Tests whether the rules let a caller read a path. Without a caller, they hide nothing. */
-  rulesFor(caller: readonly AdminCredential[] | undefined): (path: string) => boolean;
+  /** Tests whether a caller would be admitted as a client whom the rules let read a path. Without one, it is true. */
+  rulesFor(caller: ListingCaller | undefined): (path: string) => boolean;
   connectionExpiry(): ExpiryListing<ExpiringConnection>;
 
   /** This method and the next two cover data watches only. */
   watchSummary(): WatchSummary;
   /** One entry per connection that has watches; the session id names it. */
-  watchesBySession(caller?: readonly AdminCredential[], onHidden?: () => void): Iterable<SessionPaths>;
-  watchesByPath(caller?: readonly AdminCredential[]): Iterable<PathSessions>;
+  watchesBySession(caller?: ListingCaller, onHidden?: () => void): Iterable<SessionPaths>;
+  watchesByPath(caller?: ListingCaller): Iterable<PathSessions>;
   /** The sessions that watch one znode in any way, each with what it watches: `data`, `children` or `subtree`. */
-  watchersOf?(path: string, caller?: readonly AdminCredential[]): ReadonlyMap<SessionId, readonly string[]>;
+  watchersOf?(
+    path: string,
+    caller?: ListingCaller,
+    onHidden?: () => void,
+  ): ReadonlyMap<SessionId, readonly string[]>;
 
   /** Signed 64-bit trace mask; 306 at start. */
   traceMask(): Int64;

@@ -1,4 +1,4 @@
-import type { AdminCredential } from "./admin-view.ts";
+import type { AdminCredential, ListingCaller } from "./admin-view.ts";
 import type { HttpCaller } from "./dashboard-host.ts";
 import type { CommandViewer } from "./insights-source.ts";
 
@@ -12,6 +12,7 @@ export function credentialsOf(
 }
 
 /** Undefined for a member, which sees everything. */
-export function credentialsOfViewer(viewer: CommandViewer): AdminCredential[] | undefined {
-  return viewer === "member" ? undefined : credentialsOf(viewer.caller, viewer.credential);
+export function listingCallerOf(viewer: CommandViewer): ListingCaller | undefined {
+  if (viewer === "member") return undefined;
+  return { credentials: credentialsOf(viewer.caller, viewer.credential), arrival: viewer.caller };
 }

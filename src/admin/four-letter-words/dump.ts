@@ -1,8 +1,8 @@
 import type {
-  AdminCredential,
   AdminView,
   EphemeralListing,
   ExpiryListing,
+  ListingCaller,
   SessionListing,
 } from "../admin-view.ts";
 import { javaDate } from "../java-date.ts";
@@ -10,7 +10,7 @@ import { slashedAddress } from "./connection-line.ts";
 import type { WordResponse } from "./word.ts";
 
 /** `dump`: sessions by expiry, ephemeral znodes by session, connections by expiry. */
-export function* dump(view: AdminView, _: Uint8Array, caller: readonly AdminCredential[]): WordResponse {
+export function* dump(view: AdminView, _: Uint8Array, caller: ListingCaller): WordResponse {
   const { elapsedMs, wallMs } = view.now();
   const dateOf = (expiresAtElapsedMs: number) => javaDate(expiresAtElapsedMs - elapsedMs + wallMs);
   yield "SessionTracker dump:\n";

@@ -1,4 +1,4 @@
-import type { AdminCredential, AdminView } from "../admin-view.ts";
+import type { AdminView, ListingCaller } from "../admin-view.ts";
 import { inChunks } from "../chunks.ts";
 import { NOT_SERVING } from "../not-serving.ts";
 import { rejectionOf } from "./whitelist.ts";
@@ -17,7 +17,7 @@ export interface FourLetterWordOptions {
   /** Resolves one event-loop turn later, so that a long response does not keep requests waiting. */
   readonly nextTurn: () => Promise<void>;
   /** By default, the caller has no identity. */
-  readonly caller?: readonly AdminCredential[];
+  readonly caller?: ListingCaller;
 }
 
 /** Sends the next part of the response as UTF-8. If it returns a promise, the next part must wait for it. */
@@ -48,7 +48,7 @@ export async function runFourLetterWord(
   const notServing = entry.whileNotServing === "line" ? `${NOT_SERVING}\n` : NOT_SERVING;
   const response =
     entry.whileNotServing === "responds" || view.isServing()
-      ? await entry.respond(view, argument, options.caller ?? [])
+      ? await entry.respond(view, argument, options.caller ?? { credentials: [] })
       : [notServing];
   for (const chunk of inChunks(concatenated(response, entry.appendix?.(view) ?? []), CHUNK_CHARS)) {
     await write(chunk);

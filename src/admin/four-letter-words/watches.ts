@@ -1,4 +1,4 @@
-import type { AdminCredential, AdminView } from "../admin-view.ts";
+import type { AdminView, ListingCaller } from "../admin-view.ts";
 import type { WordResponse } from "./word.ts";
 
 /** `wchs`: the counts. */
@@ -11,7 +11,7 @@ export function wchs(view: AdminView): WordResponse {
 }
 
 /** `wchc`: the watched paths of every session, then an empty line. */
-export function* wchc(view: AdminView, _: Uint8Array, caller: readonly AdminCredential[]): WordResponse {
+export function* wchc(view: AdminView, _: Uint8Array, caller: ListingCaller): WordResponse {
   for (const { sessionId, paths } of view.watchesBySession(caller)) {
     yield `${sessionId}\n`;
     for (const path of paths) yield `\t${path}\n`;
@@ -20,7 +20,7 @@ export function* wchc(view: AdminView, _: Uint8Array, caller: readonly AdminCred
 }
 
 /** `wchp`: the sessions that watch every path, then an empty line. */
-export function* wchp(view: AdminView, _: Uint8Array, caller: readonly AdminCredential[]): WordResponse {
+export function* wchp(view: AdminView, _: Uint8Array, caller: ListingCaller): WordResponse {
   for (const { path, sessionIds } of view.watchesByPath(caller)) {
     yield `${path}\n`;
     for (const sessionId of sessionIds) yield `\t${sessionId}\n`;

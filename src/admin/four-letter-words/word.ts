@@ -1,4 +1,4 @@
-import type { AdminCredential, AdminView } from "../admin-view.ts";
+import type { AdminView, ListingCaller } from "../admin-view.ts";
 
 /** Pieces of a response, in order; newlines are part of them. Long responses come from a generator, piece by piece. */
 export type WordResponse = Iterable<string>;
@@ -15,9 +15,5 @@ export interface FourLetterWord {
   /** Lines that follow the response, whether the server is serving or not. */
   appendix?(view: AdminView): WordResponse;
   /** Builds the response. `argument` has exactly {@link argumentBytes} bytes. */
-  respond(
-    view: AdminView,
-    argument: Uint8Array,
-    caller: readonly AdminCredential[],
-  ): WordResponse | Promise<WordResponse>;
+  respond(view: AdminView, argument: Uint8Array, caller: ListingCaller): WordResponse | Promise<WordResponse>;
 }

@@ -72,15 +72,16 @@ export function readWatches(monitor: MemberMonitor): Promise<PathsBySession | un
   return readPaths(monitor, "wchc", "session_id_to_watched_paths");
 }
 
-/** The member's clients that watch a znode in any way. Apache ignores the parameter. */
+/** The member's clients that watch a znode in any way. Undefined if it hides them, or ignores the path like Apache. */
 export async function readWatchers(
   monitor: MemberMonitor,
   path: string,
 ): Promise<Map<string, WatchScope[]> | undefined> {
-  type Response = { readonly watchers?: Record<string, WatchScope[]> };
+  type Response = { readonly watchers?: Record<string, WatchScope[]>; readonly hidden_paths?: number };
   const command = `watch_summary?path=${encodeURIComponent(path)}`;
-  const watchers = (await queryCommand<Response>(monitor.member, command).catch(() => undefined))?.watchers;
-  return watchers && new Map(Object.entries(watchers).map(([id, scopes]) => [hexOf(id), scopes]));
+  const response = await queryCommand<Response>(monitor.member, command).catch(() => undefined);
+  if (response?.watchers === undefined || response.hidden_paths !== undefined) return undefined;
+  return new Map(Object.entries(response.watchers).map(([id, scopes]) => [hexOf(id), scopes]));
 }
 
 function rowOf(address: string, fields: ReadonlyMap<string, string>): ConnectionRow {

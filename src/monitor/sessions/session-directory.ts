@@ -168,7 +168,8 @@ export class SessionDirectory {
     const watches = (await this.#reader.recentInventory()).watchesByMember.get(member);
     const found = new Map<string, WatchScope[]>();
     for (const [id, paths] of watches ?? []) if (paths.includes(path)) found.set(id, ["data"]);
-    return { member, extent: watches === undefined ? "none" : "data", found };
+    const isUnknown = watches === undefined || (watches.isPartial === true && found.size === 0);
+    return { member, extent: isUnknown ? "none" : "data", found };
   }
 
   /**

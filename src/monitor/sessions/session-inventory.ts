@@ -29,8 +29,9 @@ export const HIDDEN_BY_RULES =
   "Rules hide the sessions of some clients from you. An administrator sees them all.";
 
 export const HIDDEN_PATHS =
-  "ACLs or rules hide some ephemerals or watches, so counts and waits are incomplete. " +
-  "A server's own dashboard has them all, and so has `menagerie sessions` for an administrator, through an AdminServer.";
+  "ACLs, rules or a required login or certificate hide some ephemerals or watches, so counts and waits are " +
+  "incomplete. To see them all, use a server's own dashboard, or call an AdminServer as an administrator: " +
+  "pass --auth USER:PASSWORD, or a certificate if it uses HTTPS. It accepts no Kerberos login.";
 
 /** The connections of all members, by session. */
 export interface ConnectionList {

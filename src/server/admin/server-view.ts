@@ -9,6 +9,7 @@ import type {
   ExpiringConnection,
   ExpiryListing,
   LastSnapshot,
+  ListingCaller,
   MonitorValue,
   PathSessions,
   ServerConfiguration,
@@ -50,6 +51,7 @@ import {
   watchesByPathOf,
   watchesBySessionOf,
 } from "./listings.ts";
+import { wouldAdmit } from "./port-rules.ts";
 
 /** Apache's initial trace mask (operations 1.4). We only store and show it, because our log uses levels. */
 const TRACE_MASK_DEFAULT = new Int64(0, 306);
@@ -189,7 +191,7 @@ export class ServerView implements AdminView {
       .map(({ zxid, version, treeDigest }) => ({ zxid, digestVersion: version, digest: treeDigest }));
   }
 
-  ephemerals(caller?: readonly AdminCredential[], onHidden?: () => void): EphemeralListing {
+  ephemerals(caller?: ListingCaller, onHidden?: () => void): EphemeralListing {
     return ephemeralsOf(this.#machine.database.tree, this.#pathsFor(caller, onHidden));
   }
 
@@ -225,44 +227,48 @@ export class ServerView implements AdminView {
     return { connectionCount: connections, pathCount: paths, watchCount: watches };
   }
 
-  watchesBySession(caller?: readonly AdminCredential[], onHidden?: () => void): Iterable<SessionPaths> {
+  watchesBySession(caller?: ListingCaller, onHidden?: () => void): Iterable<SessionPaths> {
     const machine = this.#machine;
     return watchesBySessionOf(machine.watches, machine.connections, this.#pathsFor(caller, onHidden));
   }
 
-  watchesByPath(caller?: readonly AdminCredential[]): Iterable<PathSessions> {
+  watchesByPath(caller?: ListingCaller): Iterable<PathSessions> {
     const machine = this.#machine;
     return watchesByPathOf(machine.watches, machine.connections, this.#pathsFor(caller));
   }
 
-  watchersOf(path: string, caller?: readonly AdminCredential[]): ReturnType<typeof watchersOf> {
+  watchersOf(path: string, caller?: ListingCaller, onHidden?: () => void): ReturnType<typeof watchersOf> {
     const { watches, connections } = this.#machine;
-    return this.#pathsFor(caller)(path) ? watchersOf(watches, connections, path) : new Map();
+    return this.#pathsFor(caller, onHidden)(path) ? watchersOf(watches, connections, path) : new Map();
   }
 
-  rulesFor(caller: readonly AdminCredential[] | undefined): PathFilter {
-    if (caller === undefined) return () => true;
-    const policy = this.#policyOf(caller);
-    return (path) => policy.rulesAllow(path);
+  rulesFor(caller: ListingCaller | undefined): PathFilter {
+    return this.#filterFor(caller, (policy, path) => policy.rulesAllow(path));
   }
 
-  /** An administrator sees every path, because it must know what a session holds before it ends that session. */
-  #pathsFor(caller: readonly AdminCredential[] | undefined, onHidden?: () => void): PathFilter {
-    const policy = caller && this.#policyOf(caller);
-    if (policy === undefined || policy.isAdministrator) return () => true;
+  #pathsFor(caller: ListingCaller | undefined, onHidden?: () => void): PathFilter {
+    const shows = this.#filterFor(caller, (policy, path) => policy.mayFind(path));
     return (path) => {
-      const isShown = policy.mayFind(path);
+      const isShown = shows(path);
       if (!isShown) onHidden?.();
       return isShown;
     };
   }
 
-  #policyOf(caller: readonly AdminCredential[]): ReadPolicy {
+  /**
+   * An administrator sees every path, because it must know what a session holds before it ends that session. A caller
+   * whom the client ports would not admit sees none, because open ACLs do not make such a server's paths public.
+   */
+  #filterFor(
+    caller: ListingCaller | undefined,
+    allows: (policy: ReadPolicy, path: string) => boolean,
+  ): PathFilter {
+    if (caller === undefined) return () => true;
     const machine = this.#machine;
-    return new ReadPolicy(
-      () => machine,
-      caller.flatMap((each) => identitiesOf(each, machine)),
-    );
+    const ids = caller.credentials.flatMap((each) => identitiesOf(each, machine));
+    const policy = new ReadPolicy(() => machine, ids);
+    if (policy.isAdministrator) return () => true;
+    return wouldAdmit(this.#context, caller.arrival, ids) ? (path) => allows(policy, path) : () => false;
   }
 
   traceMask(): Int64 {

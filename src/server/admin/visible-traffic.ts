@@ -1,12 +1,11 @@
 import { credentialsOf } from "../../admin/caller-credentials.ts";
 import type { CommandViewer } from "../../admin/insights-source.ts";
 import { NO_ACCESS, TOP_ENTRIES_MAX, type TopTraffic, visibleTraffic } from "../../admin/top-traffic.ts";
-import { hasRequiredLogin, whyNotAdmitted } from "../../core/access/port-policy.ts";
 import { Perms } from "../../core/auth/perms.ts";
 import { trafficView } from "../observability/traffic/traffic-view.ts";
 import type { AdminContext } from "./admin-context.ts";
 import { hasPermissions, identitiesOf } from "./authorize-caller.ts";
-import { portRules } from "./port-rules.ts";
+import { wouldAdmit } from "./port-rules.ts";
 
 /** The top lists for a caller of the AdminServer, who has the identities that it would have on a client port. */
 export function topTrafficFor(
@@ -18,9 +17,7 @@ export function topTrafficFor(
   const { caller, credential } = viewer;
   const ids = credentialsOf(caller, credential).flatMap((each) => identitiesOf(each, machine()));
   const isAdministrator = hasPermissions(ids, Perms.ALL, "/", machine(), ({ id }) => id.scheme !== "world");
-  const isAdmitted =
-    whyNotAdmitted(caller, portRules(config, endpoints())) === undefined &&
-    hasRequiredLogin(config.auth.requiredSchemes, ids);
+  const isAdmitted = wouldAdmit({ config, endpoints }, caller, ids);
   // An administrator can download all data through this port anyway. Without a quorum there are no ACLs to check.
   const hasAccess = (isAdministrator && !config.auth.skipsAcl) || (isAdmitted && view.isServing());
   const own = hasAccess ? trafficView(machine, ids, isAdministrator) : NO_ACCESS;

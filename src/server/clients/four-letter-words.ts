@@ -55,8 +55,11 @@ export function fourLetterWords(context: WordsContext): {
         count(connection.id, "packetsSent");
         return connection.sendPart(Buffer.from(chunk, "utf8"));
       };
-      const caller = credentialsOf({ address: connection.peerAddress, encryption: connection.encryption });
-      const options = { whitelist, nextTurn: () => nextTurn(ports.timer), caller };
+      const credentials = credentialsOf({
+        address: connection.peerAddress,
+        encryption: connection.encryption,
+      });
+      const options = { whitelist, nextTurn: () => nextTurn(ports.timer), caller: { credentials } };
       try {
         // The command line depends on this word as zkServer.sh does on `srvr`, so the whitelist does not apply.
         if (word === ADMIN_WORD) {

@@ -5,12 +5,14 @@ import { describe, expect, onTestFinished, test } from "vitest";
 import { VirtualDisk } from "../../../sim/virtual/virtual-disk.ts";
 import { addRule, removeRules } from "../../../src/actions/rules.ts";
 import { createPrng } from "../../../src/base/prng.ts";
+import { dialOptions } from "../../../src/client/connect.ts";
 import { sendHistoryQuery } from "../../../src/client/feed/send-history-query.ts";
 import { type Client, type ConnectOptions, connectLazily, parseAcl } from "../../../src/client/index.ts";
 import { configFromEntries } from "../../../src/config/load.ts";
 import { whyNotAdmitted } from "../../../src/core/access/port-policy.ts";
 import { portRules } from "../../../src/server/admin/port-rules.ts";
 import { SILENT_LOG, startServer } from "../../../src/server/start-server.ts";
+import { queryOverTls, sendFourLetterWord } from "../../../src/transport/dialling/four-letter-client.ts";
 import { DashboardCaller } from "../../support/dashboard/api-caller.ts";
 import { TestCa } from "../../support/security/test-ca.ts";
 import { until } from "../../support/until.ts";
@@ -158,7 +160,7 @@ async function start(settings: Record<string, string>) {
     { login: ["sasl", "ann"], ...("secureClientPort" in settings && { tls: "certificate" }) },
     { auth: [{ scheme: "digest", auth: "super:pw" }] },
   );
-  return { connect, writer, adminPort: server.adminPort! };
+  return { connect, writer, adminPort: server.adminPort!, server };
 }
 type Fixture = Awaited<ReturnType<typeof start>>;
 
@@ -261,6 +263,53 @@ test.each<[string, boolean, Partial<Record<keyof typeof CALLERS, boolean>>]>([
   await addRule(fixture.writer, { rule, reportOnly });
   for (const [name, mayRead] of Object.entries(expected))
     expect(await outcomes(fixture, CALLERS[name as keyof typeof CALLERS]), name).toEqual(all(mayRead));
+});
+
+test.each(ROWS.filter(([, , acl]) => acl === OPEN))(
+  "the listings show paths only to an administrator or to a caller who is admitted with %s",
+  async (_name, settings, _acl, expected) => {
+    const fixture = await start(settings);
+    const { writer } = fixture;
+    await writer.create("/SECRET", { mode: "ephemeral" });
+    await writer.get("/SECRET", { watch() {} });
+    const id = String(writer.session!.id);
+    for (const [name, isAdmitted] of Object.entries(expected)) {
+      const caller: Caller = CALLERS[name as keyof typeof CALLERS];
+      const isShown = isAdmitted || name === "super";
+      const call = (command: string) => get(fixture, caller, `/commands/${command}`);
+      for (const command of ["dump", "watches", "watches_by_path"])
+        expect((await call(command)).includes("SECRET"), `${command} for ${name}`).toBe(isShown);
+      expect(JSON.parse(await call("dump")).hidden_paths, name).toBe(isShown ? undefined : 1);
+      const { watchers, hidden_paths } = JSON.parse(await call("watch_summary?path=/SECRET"));
+      expect([Object.keys(watchers).length, hidden_paths], name).toEqual(isShown ? [1, undefined] : [0, 1]);
+      const page = await visit(fixture, caller)
+        .then((api) => api.call("session", { id }))
+        .then(JSON.stringify, String);
+      expect(page.includes("SECRET"), `the dashboard for ${name}: ${page}`).toBe(isAdmitted);
+    }
+  },
+);
+
+test.each<[string, Record<string, string>, boolean]>([
+  ["a plain port beside TLS", PLAIN, true],
+  ["a required SASL login", { ...PLAIN, sessionRequireClientSASLAuth: "true" }, false],
+  ["a required certificate", { ...PLAIN, ...enforce("x509") }, false],
+])("with %s, four-letter commands show paths only to an admitted caller", async (_name, settings, isOpen) => {
+  const { writer, server } = await start({ ...SECURE, ...settings, "4lw.commands.whitelist": "*" });
+  await writer.create("/SECRET", { mode: "ephemeral" });
+  await writer.get("/SECRET", { watch() {} });
+  const tls = dialOptions({ ca: issuer.pem, keyStore: Buffer.from(CERTIFICATE) });
+  for (const word of ["dump", "wchc", "wchp"]) {
+    const texts = [
+      await sendFourLetterWord("127.0.0.1", server.clientPort!, word, 20_000),
+      await queryOverTls({ host: "127.0.0.1", port: server.secureClientPort!, tls }, word, 20_000),
+    ];
+    const acceptsCertificate = !("sessionRequireClientSASLAuth" in settings);
+    expect(
+      texts.map((text) => text.includes("SECRET")),
+      word,
+    ).toEqual([isOpen, acceptsCertificate]);
+  }
 });
 
 test("a feed leaves out a restricted subtree, and begins again when the rule changes", async () => {

@@ -3,8 +3,11 @@ import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, expect, onTestFinished, test, vi } from "vitest";
 import { saslHeaderOf } from "../../../src/admin/password-login.ts";
-import type { ConnectOptions } from "../../../src/client/index.ts";
+import { type ConnectOptions, connect } from "../../../src/client/index.ts";
 import { AdminSession } from "../../../src/monitor/admin-session.ts";
+import { EnsembleMonitor } from "../../../src/monitor/ensemble-monitor.ts";
+import { memberAt } from "../../../src/monitor/remote-member.ts";
+import { SessionDirectory } from "../../../src/monitor/sessions/session-directory.ts";
 import { runMenagerie } from "../../support/cli/run-menagerie.ts";
 import { startWithAdmin } from "../../support/servers/admin-server.ts";
 import { temporaryDirectory } from "../../support/servers/test-server.ts";
@@ -64,6 +67,42 @@ test.each([
   const args = ["backup", join(directory, crypto.randomUUID()), "--server", `127.0.0.1:${server.clientPort}`];
   const variables = { CLIENT_JVMFLAGS: `-Djava.security.auth.login.config=${login}` };
   expect(await runMenagerie(args, { variables })).toMatchObject({ code });
+});
+
+test("menagerie sessions shows paths to a SASL user, and tells a caller without a password what to pass", async () => {
+  const { server } = await start();
+  const address = `127.0.0.1:${server.clientPort}`;
+  await using app = await connect(address, { sasl: sasl("app") });
+  await app.create("/held", { mode: "ephemeral" });
+  const show = ["sessions", "show", String(app.session!.id), "--server", address];
+  const login = jaasFile("Client", `username="app" password="${PASSWORD}"`);
+  const variables = { CLIENT_JVMFLAGS: `-Djava.security.auth.login.config=${login}` };
+  const shown = { code: 0, out: expect.stringContaining("/held"), err: "" };
+  expect(await runMenagerie(show, { variables })).toMatchObject(shown);
+  expect(await runMenagerie([...show, "--auth", `admin:${PASSWORD}`], { variables })).toMatchObject(shown);
+  expect(await runMenagerie(show)).toMatchObject({
+    out: expect.not.stringContaining("/held"),
+    err: expect.stringContaining("--auth USER:PASSWORD"),
+  });
+});
+
+test("a monitor without a password does not report that a watched znode has no watchers", async () => {
+  const { server } = await start();
+  await using app = await connect(`127.0.0.1:${server.clientPort}`, { sasl: sasl("app") });
+  await app.get("/zookeeper", { watch() {} });
+  const adminUrl = `http://127.0.0.1:${server.adminPort}/commands`;
+  const watchersFor = async (login: ConnectOptions) => {
+    const member = memberAt({ host: "127.0.0.1", port: server.clientPort!, adminUrl }, login);
+    const ensemble = new EnsembleMonitor({ members: async () => [member] });
+    await (await ensemble.monitors())[0]!.refresh();
+    const directory = new SessionDirectory(ensemble, () => new Set());
+    return directory.watchers("/zookeeper", async (paths) => new Set(paths));
+  };
+  expect(await watchersFor({ sasl: sasl("app") })).toMatchObject({ total: 1, notes: [] });
+  expect(await watchersFor({})).toMatchObject({
+    total: 0,
+    notes: [expect.stringContaining("No watches could be read")],
+  });
 });
 
 async function sessionAs(login: ConnectOptions): Promise<AdminSession> {

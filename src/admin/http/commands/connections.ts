@@ -1,6 +1,6 @@
 import { hostAndPort } from "../../../base/hosts.ts";
 import type { ConnectionInfo } from "../../admin-view.ts";
-import { credentialsOfViewer } from "../../caller-credentials.ts";
+import { listingCallerOf } from "../../caller-credentials.ts";
 import { lastOperationName } from "../../last-operation.ts";
 import { type CommandRequest, getCommand } from "../command.ts";
 import { type JsonFields, JsonList, type JsonValue } from "../json.ts";
@@ -22,7 +22,7 @@ export async function connectionLists(
   { view, viewer }: CommandRequest,
   describe: (connection: ConnectionInfo) => JsonFields,
 ): Promise<Iterable<[string, JsonValue]>> {
-  const mayRead = view.rulesFor(credentialsOfViewer(await viewer()));
+  const mayRead = view.rulesFor(listingCallerOf(await viewer()));
   let hiddenCount = 0;
   function* described(isSecure: boolean): Iterable<JsonFields> {
     for (const connection of view.connections()) {

@@ -1,12 +1,12 @@
 import type { SessionId } from "../../../protocol/session-id.ts";
 import type { AdminView, ExpiryListing, SessionPaths } from "../../admin-view.ts";
-import { credentialsOfViewer } from "../../caller-credentials.ts";
+import { listingCallerOf } from "../../caller-credentials.ts";
 import { ADMINISTRATOR, type AdminCommand, type CommandResponse, getCommand, respond } from "../command.ts";
 import { JsonList, JsonMap, type JsonValue } from "../json.ts";
 
 /** Session ids are decimal here, unlike in the four-letter words. On a follower, the map of expiry times is empty. */
 export const dump = getCommand([], async ({ view, viewer }) => {
-  const caller = credentialsOfViewer(await viewer());
+  const caller = listingCallerOf(await viewer());
   return countingHidden((onHidden) => ({
     expiry_time_to_session_ids: new JsonMap(expiryTimes(view)),
     session_id_to_ephemeral_paths: pathsBySession(view.ephemerals(caller, onHidden).sessions),

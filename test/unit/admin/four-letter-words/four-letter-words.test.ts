@@ -175,7 +175,7 @@ it.each([
   const view = new FakeAdminView();
   const read = vi.spyOn(view, method);
   await run(word, new Set(WORDS), view);
-  expect(read).toHaveBeenCalledWith([]);
+  expect(read).toHaveBeenCalledWith({ credentials: [] });
 });
 
 it("stmk reads its argument from the middle of a buffer", () => {

@@ -96,7 +96,9 @@ describe("a caller", () => {
     const read = vi.fn().mockReturnValue(line === "dump" ? { sessions: [] } : []);
     Object.assign(view, { [method]: read });
     await run(line);
-    expect(read.mock.lastCall!.find(Array.isArray)).toMatchObject([
+    const { credentials, arrival } = read.mock.lastCall!.find((each) => typeof each === "object");
+    expect(arrival).toMatchObject({ localAddress: CALLER.localAddress });
+    expect(credentials).toMatchObject([
       { scheme: "ip", remoteHost: CALLER.address },
       { scheme: "x509", certificate },
       { credential: "ann:pw" },

@@ -173,7 +173,7 @@ describe("callers of the AdminServer", () => {
     vi.spyOn(ReadPolicy.prototype, "mayFind").mockImplementation((path) => path === "/open");
     vi.spyOn(ReadPolicy.prototype, "isAdministrator", "get").mockReturnValue(false);
     const view = new ServerView(serverParts({ machine: () => machine }));
-    expect(["/open", "/hidden"].map((path) => [...view.watchersOf(path, [])])).toEqual([
+    expect(["/open", "/hidden"].map((path) => [...view.watchersOf(path, { credentials: [] })])).toEqual([
       [[sessionId, ["data"]]],
       [],
     ]);
