@@ -85,7 +85,8 @@ export const ADMIN_COMMANDS: Readonly<Record<string, AdminCommand>> = {
   observers,
   /**
    * [Replaces all data](../guides/backup.md#use-apaches-snapshot-and-restore-commands) with the snapshot in the request
-   * body, and ends its sessions unless `keep_sessions=true`.
+   * body, and ends its sessions unless `keep_sessions=true`. Rejects the snapshot
+   * [of another ensemble](backups.md#backups-of-another-ensemble) unless `allow_unrelated=true`.
    */
   restore,
   /** Only for other members: what the [rules](../guides/rules.md) have matched on this server. */
