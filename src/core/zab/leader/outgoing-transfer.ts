@@ -7,11 +7,13 @@ import type { ServedLearners } from "../serving-learners/served-learners.ts";
 import { mayKeepLeading } from "../transfer/preferred-voters.ts";
 import { encodeSuccessor, SUCCESSION_OFFER, type SuccessionReply } from "../transfer/transfer-packets.ts";
 
-// Both limits are extended by twice the measured time of a commit.
+// These limits are extended by twice the measured time of a commit.
 /** How long followers may take to reply to the offer. Writes continue meanwhile. */
 export const OFFER_MAX_MS = 2000;
 /** How long writes may be held for a transfer. */
 export const DRAIN_MAX_MS = 1000;
+/** How long the offer waits for a follower with a longer log. A slower one could outlast the drain or the shutdown. */
+const LONGER_LOG_MAX_MS = 250;
 
 const NO_QUORUM_LEFT = "the other voters are no quorum without this server";
 const OBJECTIONS = {
@@ -70,6 +72,8 @@ interface Attempt {
   /** The followers that have reported a slow disk or an unreachable quorum port. */
   readonly impaired: Set<ServedLearner>;
   successor: ServedLearner | undefined;
+  /** Whether a follower is ready, but one with a longer log may still reply. */
+  awaitsLongerLog: boolean;
   isDraining: boolean;
   /** When the offer or the drain began. */
   beganMs: number;
@@ -101,19 +105,26 @@ export class OutgoingTransfer {
   }
 
   get nextDeadline(): number {
+    return this.#attempt?.awaitsLongerLog ? this.#longerLogEndMs(this.#attempt) : this.#stepEndMs;
+  }
+
+  #longerLogEndMs({ beganMs }: Attempt): number {
+    return beganMs + LONGER_LOG_MAX_MS + this.#twoCommitsMs;
+  }
+
+  get #stepEndMs(): number {
     return this.#attempt === undefined ? Number.POSITIVE_INFINITY : this.#attempt.beganMs + this.#limitMs;
   }
 
-  /**
-   * The time limit of the current step. It includes two commits, because a follower's reply may wait for the flush in
-   * progress and then for one more.
-   */
+  /** The time limit of the current step. */
   get #limitMs(): number {
-    const measuredMs = Math.min(2 * this.#deps.commitTimeMs(), this.#context.syncLimitMs);
-    return (
-      scaleTimeout(this.holdsWrites ? DRAIN_MAX_MS : OFFER_MAX_MS, this.#context.tickMs) +
-      Math.round(measuredMs)
-    );
+    const limitMs = this.holdsWrites ? DRAIN_MAX_MS : OFFER_MAX_MS;
+    return scaleTimeout(limitMs, this.#context.tickMs) + this.#twoCommitsMs;
+  }
+
+  /** A follower's reply may wait for the flush in progress and then for one more. */
+  get #twoCommitsMs(): number {
+    return Math.round(Math.min(2 * this.#deps.commitTimeMs(), this.#context.syncLimitMs));
   }
 
   /** @param requested the successor, or undefined for the first follower that is ready */
@@ -134,6 +145,7 @@ export class OutgoingTransfer {
         replies: new Map(),
         impaired: new Set(),
         successor: undefined,
+        awaitsLongerLog: false,
         isDraining: false,
         beganMs: nowMs,
       };
@@ -240,7 +252,7 @@ export class OutgoingTransfer {
     const running = this.#followers.filter((each) => replies.has(each));
     const hasCandidate = this.#candidates(requested).some((each) => replies.has(each));
     if (hasCandidate && this.#isQuorum(running)) this.#beginDrain(attempt);
-    else if (this.#context.nowMs >= this.nextDeadline) {
+    else if (this.#context.nowMs >= this.#stepEndMs) {
       const silent = this.#followers.filter((each) => !replies.has(each)).map(({ sid }) => `server ${sid}`);
       const cause =
         silent.length === 0
@@ -271,15 +283,19 @@ export class OutgoingTransfer {
     // none of its members has replied by the deadline.
     const healthy = candidates.filter((each) => !attempt.impaired.has(each));
     const listed = healthy.filter((each) => mayKeepLeading(this.#context, each.sid));
-    const wanted = [withLongestLog(listed), listed, withLongestLog(healthy), healthy, candidates].find(
-      (rank) => rank.some((each) => nowMs < this.nextDeadline || replied.includes(each)),
+    const wanted = [listed, healthy, candidates].find((rank) =>
+      rank.some((each) => nowMs < this.#stepEndMs || replied.includes(each)),
     );
-    attempt.successor = replied.find((each) => wanted?.includes(each));
+    const ready = replied.filter((each) => wanted?.includes(each));
+    const longest = withLongestLog(wanted ?? []);
+    const best = ready.find((each) => longest.includes(each));
+    attempt.awaitsLongerLog = best === undefined && ready.length > 0 && nowMs < this.#longerLogEndMs(attempt);
+    attempt.successor = attempt.awaitsLongerLog ? undefined : (best ?? ready[0]);
     if (this.#leavesNoQuorum()) return NO_QUORUM_LEFT;
     const heard = this.#followers.filter(({ lastContactMs }) => nowMs - lastContactMs <= tickMs);
     if (attempt.successor !== undefined && this.#isQuorum(replied, sid) && !this.#leavesNoQuorum(heard)) {
       this.#beginDrain(attempt);
-    } else if (nowMs >= this.nextDeadline) {
+    } else if (nowMs >= this.#stepEndMs) {
       const silent = attempt.successor === undefined ? who : "a quorum";
       return `${silent} failed to answer within ${this.#limitMs} ms (stalled, or a version without hand-over)`;
     }
@@ -297,7 +313,7 @@ export class OutgoingTransfer {
       this.#attempt = undefined;
       if (successor === undefined) listener.needsElection(blocker!);
       else this.#direct(successor, listener);
-    } else if (this.#context.nowMs >= this.nextDeadline) {
+    } else if (this.#context.nowMs >= this.#stepEndMs) {
       this.#abort(attempt, `the writes in flight were not acknowledged within ${this.#limitMs} ms`);
     }
   }

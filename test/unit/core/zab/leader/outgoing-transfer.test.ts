@@ -111,6 +111,24 @@ test("a follower that got a snapshot takes over if it is requested, or the other
   expect([requested, silent, impaired]).toEqual([["directed: 3"], ["directed: 3"], ["directed: 2"]]);
 });
 
+test.each([
+  [2000, 0, 250],
+  [10_000, 0, 250],
+  [2000, 100, 450],
+])(
+  "with a tick of %i ms and commits of %i ms, a silent follower with the longest log delays the transfer by %i ms",
+  (tickMs, commitMs, delayMs) => {
+    const { calls, learners, reply, start, state, timeOut } = leading({ tickMs, commitMs });
+    for (const link of [2, 3, 4]) learners.get(link)!.syncMode = "SNAP";
+    const beganMs = state.nowMs;
+    start();
+    reply([3, 2, 4]);
+    expect(calls).toEqual([]);
+    timeOut();
+    expect([calls, state.nowMs - beganMs]).toEqual([["directed: 3"], delayMs]);
+  },
+);
+
 test("server 0 can be requested", () => {
   const { calls, learners, reply, start, state } = leading();
   const five = membershipOf(5);
