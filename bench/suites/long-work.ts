@@ -150,8 +150,10 @@ const LONG_WORK: Readonly<Record<string, LongWork>> = {
 /** Runs each kind of long work twice on a new server: first with cold caches and uncompiled code, and then again. */
 export async function longWork(context: BenchContext): Promise<Measured> {
   const { subjects, rounds, znodes, sessions } = context.options;
-  // A snapshot would be a second disturbance, which the group `tail` measures.
-  const shape = { servers: 1, znodes, hasStallProbe: true, settings: { snapCount: 100_000_000 } };
+  // A snapshot would be a second disturbance, which the group `tail` measures. From 3.9.7 on, Apache accepts only 1,000
+  // reads in a multiRead by default.
+  const settings = { snapCount: 100_000_000, "multiRead.maxOps": 1_000_000 };
+  const shape = { servers: 1, znodes, hasStallProbe: true, settings };
   const figures = await inTurns(subjects, rounds, async (name) => {
     await using cluster = await context.start(name, shape);
     const { port } = cluster;
