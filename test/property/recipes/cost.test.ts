@@ -1,8 +1,10 @@
 // Counts the requests of 10, 100 and 1,000 participants. A quadratic recipe exceeds its budget at 100.
 import { describe, expect, it } from "vitest";
 import type { Client } from "../../../src/client/index.ts";
+import { OpCode } from "../../../src/protocol/opcode.ts";
+import { RENEWAL } from "../../../src/recipes/holds/grace.ts";
 import { type Actor, runScript } from "../../support/recipes/actor.ts";
-import { TappedServer } from "../../support/recipes/contract/tapped-server.ts";
+import { SESSION_TIMEOUT_MS, TappedServer } from "../../support/recipes/contract/tapped-server.ts";
 import { inFullTier } from "../../support/suites/tiers.ts";
 
 const PATH = "/recipe";
@@ -14,10 +16,16 @@ interface Cost {
   readonly backsOff?: boolean;
   /** Whether each session also asks once which operations its server offers. */
   readonly asksOffer?: boolean;
+  /** Whether a session that has waited for a tenth of its timeout sends one renewal when its turn comes. */
+  readonly renews?: boolean;
   /** Whether each participant lists all others, which makes the largest size slow. */
   readonly listsAll?: boolean;
   run(actor: Actor, clients: readonly Client[]): Promise<unknown>;
 }
+
+/** A renewal is a multi of one check. */
+const isRenewal = (frame: Buffer) =>
+  frame.readInt32BE(4) === OpCode.multi && frame.readInt32BE(8) === OpCode.check;
 
 const each =
   (act: (actor: Actor, zk: Client, count: number) => Promise<unknown>): Cost["run"] =>
@@ -65,11 +73,13 @@ const COSTS: Readonly<Record<string, Cost>> = {
   },
   "Lock.run": {
     budget: 5,
+    renews: true,
     listsAll: true,
     run: each(({ recipes }, zk) => new recipes.Lock(zk, PATH).run(async () => {})),
   },
   "LeaderSelector.run": {
     budget: 20,
+    renews: true,
     listsAll: true,
     run: each(({ recipes, rng }, zk) =>
       new recipes.LeaderSelector(zk, PATH, { id: String(rng.uint32()) }).run(async () => {}, { terms: 1 }),
@@ -85,7 +95,7 @@ const COSTS: Readonly<Record<string, Cost>> = {
   },
 };
 
-describe.each(Object.entries(COSTS))("%s", (_, { budget, asksOffer, backsOff, listsAll, run }) => {
+describe.each(Object.entries(COSTS))("%s", (_, { budget, asksOffer, backsOff, renews, listsAll, run }) => {
   const sizes = [10, 100, ...(listsAll ? inFullTier(1000) : [1000])].flatMap(
     (count) =>
       [
@@ -99,8 +109,14 @@ describe.each(Object.entries(COSTS))("%s", (_, { budget, asksOffer, backsOff, li
     const actors = Array.from({ length: sessions }, () => server.connect("a"));
     await runScript(server.clock, 10_000, actors[0]!.zk.create(PATH));
     const clients = Array.from({ length: count }, (_, at) => actors[at % sessions]!.zk);
+    const renewed = new Set<Actor>();
+    const renewalMs = server.clock.now().elapsedMs + SESSION_TIMEOUT_MS * RENEWAL;
+    for (const actor of renews ? actors : [])
+      actor.route.onRequest = (frame) => {
+        if (isRenewal(frame) && server.clock.now().elapsedMs >= renewalMs) renewed.add(actor);
+      };
     await runScript(server.clock, 600_000, run(actors[0]!, clients));
-    const requests = actors.reduce((sum, { route }) => sum + route.requests, -1);
+    const requests = actors.reduce((sum, { route }) => sum + route.requests, -1) - renewed.size;
     const offers = asksOffer ? sessions : 0;
     expect((requests - offers) / count).toBeLessThanOrEqual(budget + (backsOff && sessions > 1 ? 6 : 0));
   });
