@@ -50,8 +50,12 @@ class Group extends Fleet {
     expect(this.violations).toEqual([]);
   }
 
-  reported(problem: PartitionError["problem"]): Promise<PartitionError> {
-    return soon(problem, () => (this.errors as PartitionError[]).find((error) => error.problem === problem));
+  reported(problem: PartitionError["problem"], partition?: string): Promise<PartitionError> {
+    return soon(problem, () =>
+      (this.errors as PartitionError[]).find(
+        (error) => error.problem === problem && (partition === undefined || error.partition === partition),
+      ),
+    );
   }
 }
 
@@ -89,7 +93,9 @@ export function partitionSuite(address: () => string): void {
     const b = await group.join();
     await a.worker.close();
     await group.loads([b], [11]);
-    expect((await group.reported("handler-stuck")).partition).toBe("p0");
+    expect(b.worker.owned).not.toContain("p0");
+    // A pause of the process can make the other handlers miss the short timeout too.
+    await group.reported("handler-stuck", "p0");
     stuck.open();
     await group.loads([b], [12]);
   });
