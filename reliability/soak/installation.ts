@@ -51,6 +51,8 @@ export class Installation {
   servicePort = 0;
   /** When the first certificates of all servers and clients expire. */
   expiryMs = 0;
+  /** Called once a removed host is no longer among the members. */
+  onHostRemoved: () => void = () => {};
   readonly #removed: ServerProcess[] = [];
   #settings: ConfigEntries = {};
   #product: DrilledProduct = { kind: "menagerie" };
@@ -131,6 +133,7 @@ export class Installation {
     await member.stop();
     this.#removed.push(...this.setup.members.splice(this.members.indexOf(member), 1));
     this.#listServers();
+    this.onHostRemoved();
   }
 
   async untilServing(): Promise<void> {

@@ -58,6 +58,8 @@ export async function checkHealth({ installation }: Site): Promise<FeatureCheck>
   const { MENAGERIE_CA: ca_file, MENAGERIE_CERT: cert_file } = setup.variables;
   const job = { job_name: "zookeeper", scheme: "https", file_sd_configs: [{ files: [targets] }] };
   listTargets();
+  // A removed host that stayed a target until the end of its event would raise an alert after a minute.
+  installation.onHostRemoved = listTargets;
   writeFileSync(
     config,
     JSON.stringify({
