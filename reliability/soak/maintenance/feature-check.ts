@@ -8,6 +8,8 @@ export interface Site {
   readonly installation: Installation;
   readonly admin: Client;
   readonly apps: readonly [Client, Client];
+  /** Whether all members run Apache ZooKeeper at times. */
+  readonly usesApache: boolean;
   /** Ends the background work. */
   readonly signal: AbortSignal;
 }

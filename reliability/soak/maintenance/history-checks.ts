@@ -112,8 +112,10 @@ export async function checkRedactions(site: Site): Promise<FeatureCheck> {
 
 /** One reader stays connected, and must see every change. Another resumes on each member from before the event. */
 export async function checkFeed(site: Site): Promise<FeatureCheck> {
-  const { apps, installation, signal } = site;
-  const [writer, reader] = apps;
+  const { admin, apps, installation, usesApache, signal } = site;
+  const [writer, app] = apps;
+  // Apache serves no feed, and only an administrator resumes one after more than maxSessionTimeout.
+  const reader = usesApache ? admin : app;
   await writer.create("/fed");
   const findings: string[] = [];
   let lastId: string | undefined;

@@ -53,7 +53,8 @@ export async function runMaintenance({ part, origin, events }: Maintenance, fold
         await connect(installation.allAddresses, { tls: installation.setup.pemOf(name), ...SESSION }),
       );
     const [admin, ...apps] = clients as [Client, Client, Client];
-    const site: Site = { installation, admin, apps, signal: ending.signal };
+    const usesApache = origin.kind !== "menagerie";
+    const site: Site = { installation, admin, apps, usesApache, signal: ending.signal };
     const load = await SteadyLoad.start(site);
     const checks: FeatureCheck[] = [load, checkSessions(clients)];
     for (const start of COMMON_CHECKS) checks.push(await start(site));
