@@ -22,7 +22,8 @@ function connect(address) {
   const client = new ZooKeeper({
     connect: address,
     timeout: 10000,
-    debug_level: 1,
+    // The addon writes its log to standard output, and a slow restart of the server causes errors there.
+    debug_level: 0,
     host_order_deterministic: true,
   });
   return new Promise((resolve) => {
