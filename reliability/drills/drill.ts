@@ -9,9 +9,11 @@ export interface Drill extends DrillSetup {
   readonly name: string;
   /** One sentence. */
   readonly summary: string;
-  /** Part of the selection that CI runs. It must need no namespaces, and give the same result on a busy machine. */
+  /** Part of the selection that `--quick` runs. It must need no namespaces, and give the same result on a busy machine. */
   readonly isQuick?: boolean;
-  /** Whether one run needs the whole machine, so that the products run one after the other. */
+  /** Whether the work of other drills can decide its result, so that none of them runs beside it. */
+  readonly needsIdleMachine?: boolean;
+  /** Whether one run needs the whole machine. The drill then runs alone, and on one product after the other. */
   readonly isCpuBound?: boolean;
   /** The commits that the drill passes to {@link Operator.use}. They are built before it starts. */
   readonly releases?: readonly string[];

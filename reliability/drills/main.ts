@@ -1,5 +1,4 @@
 // The same operator on Menagerie and on Apache ZooKeeper. docs/internals/reliability/drills.md is the manual.
-import { inParallel } from "../../src/base/concurrency.ts";
 import { LAST_RELEASE } from "../../test/support/release/releases.ts";
 import { proofCommand, seconds, wholeNumber } from "../reports/command.ts";
 import { saveJson, saveText } from "../reports/files.ts";
@@ -10,8 +9,9 @@ import { type DrillPlan, drillOf } from "./generator/plan.ts";
 import { searchSeeds } from "./generator/search.ts";
 import { namedDrills } from "./named-drills.ts";
 import { TOLERANCE_MS } from "./results/compare.ts";
-import { type DrillOutcome, totalOf } from "./results/outcome.ts";
+import { totalOf } from "./results/outcome.ts";
 import { comparisonText, type DrillComparison, verdictText } from "./results/table.ts";
+import { scheduleDrills } from "./schedule.ts";
 
 /** Longer than `initLimit`, so that a product may abandon one attempt to form a quorum. */
 const DEADLINE_SECONDS = 25;
@@ -27,7 +27,7 @@ async function main(): Promise<number> {
     .option("--no-shrink", "print a generated drill that fails as it is")
     .option("--shrink-for <time>", "stop shrinking a drill after this time (default: no limit)", seconds)
     .option("--subject <product>", "a commit, or the directory of a built checkout", ".")
-    .option("--jobs <n>", "how many drills run side by side", wholeNumber(1), 1)
+    .option("--jobs <n>", "how many drills run side by side, unless they need an idle machine", wholeNumber(1), 1)
     .option("--only <side>", "run on `menagerie` or `apache` alone, and print the raw result")
     .option(
       "--deadline <time>",
@@ -73,18 +73,12 @@ async function main(): Promise<number> {
   );
   const seeds = Array.from({ length: options.generate ?? 0 }, (_, index) => options.seed + index);
   if (options.only !== undefined) {
-    const sources = seeds.length > 0 ? seeds.map(generatePlan) : drills.map(({ name }) => name);
-    const outcomes = await inParallel<string | DrillPlan, DrillOutcome>(
-      sources,
-      async (source) => {
-        const name = typeof source === "string" ? source : source.name;
-        const outcome = await runner.run(
-          name,
-          source,
-          options.only,
-          drills.find((each) => each.name === name),
-        );
-        console.log(name, JSON.stringify(outcome));
+    const plans = new Map(seeds.map(generatePlan).map((plan) => [plan.name, plan]));
+    const outcomes = await scheduleDrills(
+      plans.size > 0 ? [...plans.values()].map(drillOf) : drills,
+      async (drill) => {
+        const outcome = await runner.run(drill.name, plans.get(drill.name) ?? drill.name, options.only, drill);
+        console.log(drill.name, JSON.stringify(outcome));
         return outcome;
       },
       options.jobs,
@@ -99,17 +93,19 @@ async function main(): Promise<number> {
   const inOrder = (): DrillComparison[] => drills.flatMap(({ name }) => finished.get(name) ?? []);
   const compare = async (drill: Drill): Promise<void> => {
     const { name } = drill;
+    const beganMs = performance.now();
     const comparison = await runner.compare(drill);
+    const tookSeconds = Math.round((performance.now() - beganMs) / 1000);
     const details = comparison.findings.map(({ text }) => `\n  ${text}`).join("");
     console.error(
-      `${name}: ${verdictText(comparison)} (${totalOf(comparison.ours.acknowledged)} writes)${details}`,
+      `${name}: ${verdictText(comparison)} (${totalOf(comparison.ours.acknowledged)} writes, ${tookSeconds} s)${details}`,
     );
     finished.set(name, comparison);
     // Saved after each drill, so that an interrupted command leaves its results.
     saveJson(options.out, "comparisons", inOrder());
     saveText(options.out, "report.md", comparisonText(inOrder()));
   };
-  await inParallel(drills, compare, options.jobs);
+  await scheduleDrills(drills, compare, options.jobs);
   const comparisons = inOrder();
   console.log(
     `\n${comparisonText(comparisons)}\nThis report, the timelines and the servers' logs are in ${options.out}`,

@@ -124,6 +124,7 @@ export const DRILLS: readonly Drill[] = [
     name: "cut-off-member",
     summary:
       "A follower and then the leader lose the other zones, while their clients still reach every member.",
+    needsIdleMachine: true,
     layout: ZONES,
     async run(op) {
       await writeThroughCutOff(op, "follower", (await op.followers())[0]!);
@@ -134,6 +135,7 @@ export const DRILLS: readonly Drill[] = [
     name: "nowhere-to-move",
     summary:
       "Sessions that can move meet two blackouts of all links between the members, and then slow disks on all.",
+    needsIdleMachine: true,
     layout: ZONES,
     sessionTimeoutsMs: LONG_SESSIONS_MS,
     async run(op) {
@@ -157,6 +159,7 @@ export const DRILLS: readonly Drill[] = [
     name: "idle-election-links",
     summary:
       "A firewall forgets idle connections, and one follower cannot reach the others for 45 s. Then the leader and another member are killed.",
+    needsIdleMachine: true,
     voters: 5,
     layout: { servers: "abcaa", roundTripsMs: { ab: 30, ac: 30, bc: 30 } },
     async run(op) {
@@ -182,6 +185,7 @@ export const DRILLS: readonly Drill[] = [
   {
     name: "distant-observer",
     summary: `The leader is killed and the next one is stopped, while an observer is ${OBSERVER_MS} ms away.`,
+    needsIdleMachine: true,
     voters: 5,
     observers: 1,
     layout: { servers: "aaaaab", roundTripsMs: { ab: OBSERVER_MS } },

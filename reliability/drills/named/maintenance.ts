@@ -37,6 +37,7 @@ export const DRILLS: readonly Drill[] = [
   {
     name: "rolling-restart-leader-first",
     summary: "Five voters are restarted one at a time, with the leader first.",
+    needsIdleMachine: true,
     voters: 5,
     run: (op) => op.rollingRestart(undefined, "leader first"),
   },

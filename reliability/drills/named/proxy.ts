@@ -33,6 +33,7 @@ function unnoticed(
   return {
     name,
     summary,
+    needsIdleMachine: true,
     // Compiling the clients blocks this process, so its short sessions must not exist yet.
     startsStopped: true,
     async run(op) {
@@ -101,6 +102,7 @@ export const DRILLS: readonly Drill[] = [
   {
     name: "proxy-killed",
     summary: "The proxy is killed and then stopped, and its clients keep their sessions.",
+    needsIdleMachine: true,
     async run(op) {
       await using proxy = await ProxyProcess.start(addressesOf(op));
       const group = await idleSessions(op, proxy);

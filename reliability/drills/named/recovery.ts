@@ -108,6 +108,7 @@ export const DRILLS: readonly Drill[] = [
     name: "foreign-voter",
     summary:
       "A voter starts with the files of another ensemble, and an intact member is restarted three times.",
+    needsIdleMachine: true,
     async run(op) {
       await op.restart(3);
       must(await op.write(100), "writing in the second epoch");
