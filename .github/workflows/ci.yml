@@ -17,7 +17,7 @@ concurrency:
 
 env:
   # Nightly runs and releases use the full tier (test/README.md).
-  FULL: ${{ (github.event_name == 'schedule' || github.ref_type == 'tag') && 'yes' || '' }}
+  TIER: ${{ (github.event_name == 'schedule' || github.ref_type == 'tag') && '--full' || '' }}
 
 jobs:
   test:
@@ -39,26 +39,38 @@ jobs:
       - run: npm ci
       - run: npm test
 
-  checks:
-    name: ${{ matrix.steps }}
+  # Each step of .ci/run becomes a job, which runs its own preparations. The steps of `kubernetes` are left out,
+  # because they need cgroups of version 1.
+  list:
+    name: List the steps
+    runs-on: ubuntu-latest
+    timeout-minutes: 10
+    outputs:
+      steps: ${{ steps.list.outputs.steps }}
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      - id: list
+        run: |
+          .ci/run ${TIER:+"$TIER"} --list | awk '
+            $2 ~ /check|suite/ && $1 !~ /^kubernetes/ { jobs = jobs ",{\"name\":\"" $1 "\",\"rights\":\"" $3 "\"}" }
+            END { print "steps=[" substr(jobs, 2) "]" }' >> "$GITHUB_OUTPUT"
+
+  step:
+    name: ${{ matrix.name }}
+    needs: list
     runs-on: ubuntu-latest
     timeout-minutes: 90
     strategy:
       fail-fast: false
       matrix:
-        include:
-          - steps: typecheck lint api workflows shell quick unit
-          - steps: integration
-          - steps: simulation
-          - steps: releases threads streams macos
-          - steps: peers package
-          - { steps: peers interop --shard=1/2, privileged: true }
-          - { steps: peers interop --shard=2/2, privileged: true }
+        include: ${{ fromJSON(needs.list.outputs.steps) }}
     # Every job gets what .ci/run requires: Debian, root, micromamba and the git history.
-    container: &debian
+    container:
       image: node:26-bookworm
-      options: --init ${{ matrix.privileged && '--privileged' || '' }}
-    steps: &run-steps
+      options: --init ${{ matrix.rights == 'privileged' && '--privileged' || '' }}
+    steps:
       - uses: actions/checkout@v6
         with:
           # The tests of earlier releases read them from the history.
@@ -70,41 +82,21 @@ jobs:
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
-      - if: matrix.privileged
+      - if: matrix.rights == 'privileged'
         run: .ci/nest-cgroup.sh
-      - run: .ci/run ${{ env.FULL && '--full' || '' }} install build ${{ matrix.steps }}
-      - if: env.FULL
+      - run: .ci/run ${{ env.TIER }} ${{ matrix.name }}
+      - if: env.TIER && !cancelled()
         uses: actions/upload-artifact@v7
         with:
-          name: reports-${{ github.job }}-${{ strategy.job-index }}
-          path: .cache/ci/*.json
+          name: record-${{ matrix.name }}
+          path: .cache/ci-record
           include-hidden-files: true
-          if-no-files-found: ignore
           overwrite: true
-
-  # The step `kubernetes` is missing, because it needs cgroups of version 1.
-  full:
-    name: ${{ matrix.steps }}
-    if: github.event_name == 'schedule' || github.ref_type == 'tag'
-    runs-on: ubuntu-latest
-    timeout-minutes: 90
-    strategy:
-      fail-fast: false
-      matrix:
-        include:
-          - { steps: peers site windows, privileged: true }
-          - { steps: peers drills, privileged: true }
-          - { steps: peers links catch-up, privileged: true }
-          - { steps: peers scale, privileged: true }
-          - { steps: peers power soak, privileged: true }
-          - { steps: deployment, privileged: true }
-          - { steps: peers applications, privileged: true }
-    container: *debian
-    steps: *run-steps
 
   skips:
     name: Every test ran in some step
-    needs: [checks, full]
+    needs: step
+    if: github.event_name == 'schedule' || github.ref_type == 'tag'
     runs-on: ubuntu-latest
     timeout-minutes: 10
     steps:
@@ -113,6 +105,7 @@ jobs:
           persist-credentials: false
       - uses: actions/download-artifact@v8
         with:
-          pattern: reports-*
-          path: reports
-      - run: node .ci/skips.mjs reports
+          pattern: record-*
+          path: .cache/ci-record
+          merge-multiple: true
+      - run: .ci/run --full skips

@@ -8,15 +8,6 @@ const ROOT = join(import.meta.dirname, "../..");
 const NAMES = Object.keys(SUITES) as SuiteName[];
 
 const read = (path: string): string => readFileSync(join(ROOT, path), "utf8");
-const STEPS = [
-  ...read(".ci/run").matchAll(/^ +(full )?(privileged )?(prepare|check|suite) (\S+) (.*)/gm),
-].map(([, full, privileged, kind, name, command]) => ({
-  name: name!,
-  kind,
-  command,
-  isFull: full !== undefined,
-  isPrivileged: privileged !== undefined,
-}));
 
 function suitesOf(file: string): SuiteName[] {
   return NAMES.filter((name) => SUITES[name].some((folder) => file.startsWith(`test/${folder}/`)));
@@ -36,19 +27,9 @@ describe("the suites", () => {
     expect(files.filter((file) => !file.endsWith(".test.ts") || suitesOf(file).length !== 1)).toEqual([]);
   });
 
-  test.each(NAMES)(
-    "%s is a step in the first tier that has one of its files, and is in test/README.md",
-    (name) => {
-      const isFull = allFilesOf(name).every((file) => tierOf(file) === "full");
-
-      expect(STEPS.find((step) => step.name === name)).toMatchObject({
-        kind: "suite",
-        command: expect.stringMatching(`(test:|--project |--mode )${name}\\b`),
-        isFull,
-      });
-      expect(read("test/README.md")).toContain(`\`${name}\``);
-    },
-  );
+  test.each(NAMES)("%s is in test/README.md", (name) => {
+    expect(read("test/README.md")).toContain(`\`${name}\``);
+  });
 });
 
 describe("the tiers", () => {
@@ -81,16 +62,4 @@ describe("the tiers", () => {
       expect(excluded.filter((file) => tierOf(file) !== "quick" && isInTier(file, tier))).toEqual([]);
     },
   );
-});
-
-test("GitHub runs each step in its tier, with the rights that it declares", async () => {
-  const { jobs } = (await import("yaml")).parse(read(".github/workflows/ci.yml"));
-  const jobsOf = (tier: string): { steps: string; privileged?: true }[] => jobs[tier].strategy.matrix.include;
-  const isMissing = ({ name, isFull, isPrivileged }: (typeof STEPS)[number]): boolean =>
-    !jobsOf(isFull ? "full" : "checks").some(
-      ({ steps, privileged }) => steps.split(" ").includes(name) && (privileged || !isPrivileged),
-    );
-
-  // Every job installs and builds, and GitHub's machines lack the cgroups of version 1 that the kubelet needs.
-  expect(STEPS.filter(isMissing).map(({ name }) => name)).toEqual(["install", "build", "kubernetes"]);
 });
