@@ -2,6 +2,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
 import { type Client, type ConnectOptions, connect } from "../../src/client/index.ts";
+import { releasedSince } from "../support/release/releases.ts";
 import { fourLetterWord } from "../support/servers/four-letter-word.ts";
 import { until } from "../support/until.ts";
 import { type Build, EARLIER, packedIn } from "./support/files.ts";
@@ -78,7 +79,9 @@ describe.each(EARLIER)("a server from the init of %s", (release) => {
 
   test("is installed with its own commands", async () => {
     await installPackage(release);
-    const advice = await menagerie(release, "init guest");
+    const needsLocation = releasedSince("b19d27691").includes(release);
+    const flags = needsLocation ? "--backup-to /var/backups/zookeeper" : "";
+    const advice = await menagerie(release, `init guest ${flags}`);
     if (advice.includes("menagerie apply")) await guest.operate(INSTALL);
     else await follow(advice, "scp|ssh");
     await verifyAndWrite(asAdmin());

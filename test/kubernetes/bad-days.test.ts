@@ -59,7 +59,8 @@ test("the last release's chart upgrades while zk-0 is down, and keeps its data a
   writer = await LoadWriter.start(SERVERS.join(), {
     sasl: { mechanism: "DIGEST-MD5", username: "app", password: before[1].app! },
   });
-  await rollWithout("zk-0", () => startUpgrade("--set=global.storageClass=other"));
+  // The changed setting replaces the pods even while today's chart equals the released one.
+  await rollWithout("zk-0", () => startUpgrade("--set=global.storageClass=other,config.snapCount=40000"));
   expect(await passwords()).toEqual(before);
 });
 

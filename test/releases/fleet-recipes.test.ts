@@ -4,6 +4,7 @@ import { once } from "node:events";
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
+import { inParallel } from "../../src/base/concurrency.ts";
 import * as client from "../../src/client/index.ts";
 import * as recipes from "../../src/recipes/index.ts";
 import { startTestServer } from "../../src/testing/index.ts";
@@ -93,6 +94,31 @@ describe.each(releasedSince("91945877"))("%s", (commit) => {
   });
 
   if (commit !== LAST_RELEASE) return;
+
+  it.each(["its", "today's"])(
+    "%s workers obey the other's pause, and run each keyed job once",
+    async (whose) => {
+      const { older, newer } = await twoClients();
+      const queues = [
+        new release.WorkerQueue<number>(older, "/jobs"),
+        new today.WorkerQueue<number>(newer, "/jobs"),
+      ];
+      const [consumer, producer] = whose === "its" ? queues : queues.toReversed();
+      const values = Array.from({ length: 300 }, (_, value) => value);
+      const putInto = (queue: typeof producer) => (value: number) =>
+        queue!.put(value, { key: `${value}`, delayMs: value % 10 === 0 ? 1 : 0 });
+      await producer!.pause();
+      const ran: string[] = [];
+      await using _ = consumer!.work((value, { id }) => ran.push(`${id} ${value}`), { concurrency: 4 });
+      const ids = await inParallel(values.slice(0, 200), putInto(producer), 4);
+      expect(ran).toEqual([]);
+      await producer!.resume();
+      ids.push(...(await inParallel(values.slice(200), putInto(producer), 4)));
+      await consumer!.drained();
+      expect(ran.toSorted()).toEqual(ids.map((id, value) => `${id} ${value}`).toSorted());
+      expect([await inParallel(values, putInto(consumer)), await consumer!.size()]).toEqual([ids, 0]);
+    },
+  );
 
   it("its and today's ScheduledJob each honour the other's claims, also after a failed run", async () => {
     const { older, newer } = await twoClients();

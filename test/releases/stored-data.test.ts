@@ -1,11 +1,13 @@
 import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
+import { inspect } from "../../src/actions/inspect.ts";
 import { connect } from "../../src/client/index.ts";
 import { loadConfig } from "../../src/config/load.ts";
 import { liveConfig, WorkerQueue } from "../../src/recipes/index.ts";
 import { startTestServer } from "../../src/testing/index.ts";
 import { runMenagerie } from "../support/cli/run-menagerie.ts";
+import { startMarkedServer } from "../support/release/marked-server.ts";
 import { RELEASES, recordedLines } from "../support/release/releases.ts";
 import {
   fill,
@@ -231,5 +233,63 @@ describe.each(RELEASES)("what $commit stored", (release) => {
     await shell(server.connectString, `import ${toolFile("counters.json")}`);
     const zk = await server.connect();
     expect((await zk.create("/ids/n-", { mode: "persistent-sequential" })).path).toBe("/ids/n-0000000007");
+  });
+
+  if (!release.hasMarksAndKeys) return;
+
+  it("an export restores its containers and TTLs", async () => {
+    await using server = await startTestServer();
+    await shell(server.connectString, `import ${toolFile("export.json")}`);
+    const zk = await server.connect();
+    expect([await inspect(zk, "znode", "/a/container"), await inspect(zk, "znode", "/a/ttl")]).toMatchObject([
+      { mode: "container" },
+      { mode: "persistent-ttl", ttlMs: 60_000 },
+    ]);
+  });
+
+  /** Copies these folders of the server that had a separate log directory and scheduled backups. */
+  function markedServerWith(...folders: string[]): string {
+    const root = newDirectory();
+    for (const name of folders) cpSync(toolFile(`marks/${name}`), join(root, name), { recursive: true });
+    const last = join(root, "data/backup.last");
+    writeFileSync(last, readFileSync(last, "utf8").replace("ROOT", root));
+    return root;
+  }
+
+  it("a server with a separate log directory opens, and continues its scheduled backups", async () => {
+    const log = new RecordedLog();
+    const server = await startMarkedServer(markedServerWith("data", "log", "backups"), log);
+    onTestFinished(() => server.close());
+    await using zk = await connect(`127.0.0.1:${server.clientPort}`);
+    expect((await zk.getText("/logged")).value).toBe("kept");
+    await until("a backup is stored", () => log.messages("info").join().includes("backup is stored"), 40_000);
+    expect(log.messages("error")).toEqual([]);
+  });
+
+  it("safety.log-elsewhere refuses a start without the log", async () => {
+    await expect(startMarkedServer(markedServerWith("data", "backups"))).rejects.toThrow("had a log");
+  });
+
+  it("backup.last reveals a location that has lost its files", async () => {
+    const log = new RecordedLog();
+    const server = await startMarkedServer(markedServerWith("data", "log"), log);
+    onTestFinished(() => server.close());
+    await until("the backup has failed", () => log.messages("error").length > 0, 40_000);
+    expect(log.messages("error")).toEqual([expect.stringContaining("have vanished")]);
+  });
+
+  it("a queue keeps its pause, and the keys of its finished, retried, waiting and delayed jobs", async () => {
+    await using server = await startTestServer({ storage: "disk", dataDir: dataDirOf("tools/keyed-jobs") });
+    const { out } = await runMenagerie(["apps", "/jobs", "--json", "--server", server.connectString]);
+    expect(JSON.parse(out).applications[0].paused).toMatchObject({ pausedBy: "ann" });
+    const queue = new WorkerQueue<string>(await server.connect(), "/jobs");
+    const ids = JSON.parse(recorded("tools/keyed-jobs.json").join(""));
+    for (const key of Object.keys(ids)) expect(await queue.put("repeated", { key })).toBe(ids[key]);
+    await queue.resume();
+    const ran: string[] = [];
+    await using worker = queue.work((value) => ran.push(value));
+    await until("the due jobs have run", () => ran.length >= 2, 40_000);
+    await worker.stop();
+    expect([ran, await queue.size()]).toEqual([["retried", "waiting dépôt 数据"], 1]);
   });
 });

@@ -1,9 +1,8 @@
-// During a rolling deployment, the producers and workers of 0.10.0 share a queue with today's. The last test has a
-// sample of what later releases store.
+// Today's calls continue with a queue from before keys and pauses. The last test has a sample of those, with fixed times.
+// `fleet-recipes.test.ts` shares a queue with the last release.
 import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { inParallel } from "../../src/base/concurrency.ts";
 import type { connect } from "../../src/client/index.ts";
 import { WorkerQueue } from "../../src/recipes/index.ts";
 import { sweepKeys } from "../../src/recipes/queues/key-sweep.ts";
@@ -32,25 +31,6 @@ beforeAll(async () => {
   release = await import(join(root, "library.mjs"));
 });
 afterAll(() => rmSync(root, { recursive: true }));
-
-it("its workers process keyed jobs under their ids, and ignore a pause", async () => {
-  await using server = await startTestServer();
-  await using zk = await release.connect(server.connectString);
-  const [older, newer] = [
-    new release.WorkerQueue(zk, "/jobs"),
-    new WorkerQueue(await server.connect(), "/jobs"),
-  ];
-  const values = Array.from({ length: 300 }, (_, value) => value);
-  const put = (value: number) => newer.put(value, { key: `${value}`, delayMs: value % 10 === 0 ? 1 : 0 });
-  await newer.pause();
-  const ids = await inParallel(values.slice(0, 200), put);
-  const ran: string[] = [];
-  await using _ = older.work((value, { id }) => ran.push(`${id} ${value}`), { concurrency: 4 });
-  ids.push(...(await inParallel(values.slice(200), put, 4)));
-  await older.drained();
-  expect(ran.toSorted()).toEqual(ids.map((id, value) => `${id} ${value}`).toSorted());
-  expect([await inParallel(values, put), await older.size()]).toEqual([ids, 0]);
-});
 
 it("today's calls continue with a queue that it has stored", async () => {
   await using server = await startTestServer();

@@ -15,26 +15,7 @@ export interface Break {
   readonly to: string;
 }
 
-export const BREAKS: readonly Break[] = [
-  {
-    announcement: "A caller counts as local only with `admin.trustLocalCallers=true`",
-    file: "docs/reference/http-api.md",
-    from: "admin.serverPort=8080\n",
-    to: "admin.serverPort=8080\nadmin.trustLocalCallers=true\n",
-  },
-  {
-    announcement: "History, `--at`, `diff` and `undo` need an administrator",
-    file: "docs/reference/http-api.md",
-    from: "admin.serverPort=8080\n",
-    to: "admin.serverPort=8080\nhistory.admitAllClients=true\n",
-  },
-  ...["README.md", "docs/reference/commands.md"].map((file) => ({
-    announcement: "`menagerie init` needs `--backup-to`",
-    file,
-    from: "menagerie init zk1 zk2 zk3",
-    to: "menagerie init zk1 zk2 zk3 --backup-to /mnt/shared/zookeeper",
-  })),
-];
+export const BREAKS: readonly Break[] = [];
 
 /** Writes the last release's manual into `directory`, as a reader would use it after the changelog's upgrade steps. */
 export function extractReleasedManual(directory: string): void {

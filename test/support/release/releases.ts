@@ -19,9 +19,21 @@ export interface Release {
   readonly hasRevocationLists?: boolean;
   /** Whether its exports had sequence counters. */
   readonly hasExportedCounters?: boolean;
+  /** Whether it had `safety.log-elsewhere`, `backup.last`, a queue's keys and pause, and lifetimes in exports. */
+  readonly hasMarksAndKeys?: boolean;
 }
 
 const recording = (name: string): string => join(import.meta.dirname, "../../golden/vectors/releases", name);
+
+const SINCE_EXPORTED_COUNTERS = {
+  hasOperatorFiles: true,
+  hasRecoveryFiles: true,
+  hasFeatureFiles: true,
+  hasStagedFiles: true,
+  hasRecipeFiles: true,
+  hasRevocationLists: true,
+  hasExportedCounters: true,
+};
 
 /** The commits whose stored data must open, oldest first. */
 export const RELEASES: readonly Release[] = [
@@ -48,14 +60,14 @@ export const RELEASES: readonly Release[] = [
   ...["4142a6e0", "ae4e6f32", "91945877", "5f255831", "6aa2a61d", "d8d3ecb3", "a4340e95f"].map((commit) => ({
     commit,
     recording: recording(commit),
-    hasOperatorFiles: true,
-    hasRecoveryFiles: true,
-    hasFeatureFiles: true,
-    hasStagedFiles: true,
-    hasRecipeFiles: true,
-    hasRevocationLists: true,
-    hasExportedCounters: true,
+    ...SINCE_EXPORTED_COUNTERS,
   })),
+  {
+    commit: "b19d27691",
+    recording: recording("b19d27691"),
+    ...SINCE_EXPORTED_COUNTERS,
+    hasMarksAndKeys: true,
+  },
 ];
 
 export const RELEASED_COMMITS: readonly string[] = RELEASES.map(({ commit }) => commit);

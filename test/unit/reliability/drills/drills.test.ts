@@ -11,6 +11,7 @@ import { writesInFiles } from "../../../../reliability/drills/load/ledger.ts";
 import { OutageMeter } from "../../../../reliability/drills/load/outage-meter.ts";
 import { compareOutcomes, DRILL_EXCEPTIONS } from "../../../../reliability/drills/results/compare.ts";
 import { type DrillOutcome, FLAWLESS } from "../../../../reliability/drills/results/outcome.ts";
+import { LAST_RELEASE } from "../../../support/release/releases.ts";
 import { REPOSITORY } from "../../../support/repository/root.ts";
 
 const scripted = (count: number) => ({ scripted: count, load: 0 });
@@ -186,7 +187,7 @@ describe("the generator", () => {
   test("shrinks a plan to what its failure needs, and prints that as a drill", async () => {
     const plan: DrillPlan = {
       name: "example",
-      setup: { voters: 5, observers: 1, product: "a4340e95f" },
+      setup: { voters: 5, observers: 1, product: LAST_RELEASE },
       steps: [
         ["write"],
         ["kill", [1, 2]],
@@ -199,9 +200,9 @@ describe("the generator", () => {
     const fails = async ({ setup, steps }: DrillPlan) =>
       setup.product !== undefined && /kill.*emptyDirectory/.test(steps.join());
     const smallest = await shrinkPlan(plan, fails);
-    expect(smallest.setup).toEqual({ product: "a4340e95f" });
+    expect(smallest.setup).toEqual({ product: LAST_RELEASE });
     expect(sourceOf(smallest).match(/await .*|releases.*/g)).toEqual([
-      'releases: ["a4340e95f"],',
+      `releases: ["${LAST_RELEASE}"],`,
       "await act.kill(op, [1, 2]);",
       "await act.emptyDirectory(op, [2]);",
       "await op.start();",
