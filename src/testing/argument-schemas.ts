@@ -49,7 +49,7 @@ export type SessionIdLike = Int64 | bigint | Uint8Array;
 
 const SESSION_ID = "client.session.id, a bigint or 8 bytes";
 
-/** Recognises an Int64 by its fields, because a program may load both the ESM and the CommonJS build of the class. */
+/** Recognises an Int64 by its fields, because a program may load two copies of the package. */
 const sessionId: Schema<SessionIdLike> = new Schema(SESSION_ID, (value) => {
   const isOurs = typeof (value as Partial<Int64> | null | undefined)?.hi === "number";
   if (isOurs || typeof value === "bigint") return undefined;

@@ -13,7 +13,7 @@ import { type Data, znodePath } from "../../protocol/argument-schemas.ts";
 import { validatePath } from "../../protocol/path.ts";
 
 /**
- * Accepts any ordinary object: tests pass stubs, and a program may load both the ESM and the CommonJS build. It still
+ * Accepts any ordinary object: tests pass stubs, and a program may load two copies of the package. It still
  * rejects the usual mistakes, a connect string and a promise that was not awaited.
  */
 export const aClient: Schema<Client> = typed(
