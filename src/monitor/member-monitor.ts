@@ -211,7 +211,7 @@ export class MemberMonitor {
     return { ownProblems: problems, trust, clockOffset: offsetOf(timeMs, sentMs, this.#time.wallMs()) };
   }
 
-  /** Apache and early releases log the word as a broken request. */
+  /** Apache logs the word as a broken request. */
   #mayKnowAdminWord({ role, version, numbers }: Reading): boolean {
     if ("watch_count" in numbers || "container_backlog" in numbers) return "container_backlog" in numbers;
     if (version !== undefined) return version.includes("menagerie");

@@ -10,12 +10,6 @@ import { ZXID_ZERO } from "./zxid.ts";
 /** The xid of all requests and replies of the feed. */
 export const FEED_XID = -FEED_OPCODE;
 
-/**
- * Clients of 0.10.0 may send a history query as a feed whose `from` is this prefix and the query's JSON. The data of its events
- * are the pages of the result. The prefix alone requests the next page.
- */
-export const QUERY_PREFIX = "?";
-
 const text: Codec<string> = {
   bytesMin: 4,
   read: (reader) => reader.readString() ?? "",

@@ -78,9 +78,6 @@ export function isMoveProbe({ sessionId, passwd }: ConnectRequest): boolean {
   return sessionId.isZero() && passwd !== null && PROBE_MARK.equals(passwd);
 }
 
-/** The int of the notice `ready` in reply to a probe. Clients of 0.10.0 send their handshake only after it. */
-export const PROBE_STAYS_OPEN = 1;
-
 /** Decodes a whole frame if it accepts a probe. `journalStart` is the lowest position that the server can replay from. */
 export function probeReplyOf(reply: Uint8Array): { journalStart: Zxid } | undefined {
   if (intAt(reply, 4) !== MOVE_XID || intAt(reply, 16) !== MoveNotice.ready) return undefined;

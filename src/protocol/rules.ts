@@ -83,8 +83,8 @@ export interface RulesReport {
   /** The znodes of the rules that have expired. */
   readonly expired: readonly string[];
   readonly authorities: RuleAuthorities;
-  /** Absent during a rolling upgrade, in the report of a 0.10.0 server, which shows history to every client. */
-  readonly historyNeedsAdministrator?: boolean;
+  /** False if the server has `history.admitAllClients`. */
+  readonly historyNeedsAdministrator: boolean;
   /** The ways in which a client escapes the rules or could remove them, as sentences. */
   readonly warnings: readonly string[];
 }

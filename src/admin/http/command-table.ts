@@ -56,7 +56,7 @@ export const ADMIN_COMMANDS: Readonly<Record<string, AdminCommand>> = {
   get_trace_mask: getTraceMask,
   /** Digests of the tree. */
   hash,
-  // The dashboards of 0.10.0 call this during a rolling upgrade. It is no alias, because its reply has its own name.
+  // This is no alias, because its reply has its own name.
   /** The former name of `load_samples`. */
   history: loadSamples,
   /** A standalone server's configuration file without its secrets, otherwise null. */

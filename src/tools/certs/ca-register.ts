@@ -46,7 +46,7 @@ export class CaRegister {
     this.#addLines(ISSUED_FILE, lines);
   }
 
-  /** Records certificates with their keys. During an upgrade, the `apply` of 0.10.0 looks for the line without the key. */
+  /** Records certificates with their keys. `apply` finds a host's renewal by the line without the key. */
   record(name: string, ...certificates: X509Certificate[]): void {
     for (const each of certificates)
       this.addIssued([

@@ -67,7 +67,7 @@ test("a server knows its own snapshot by a top-level znode, without the log", as
   expect(await dataOf(target)).toBe("saved");
 });
 
-/** What `menagerie restore` of 0.10.0 uploads. Neither its digest nor its zxid is in the log. */
+/** A snapshot with a digest and a zxid that are not in the log, so only its newest write identifies it. */
 async function withoutSessions(snapshot: Uint8Array, zxid: Zxid): Promise<Uint8Array> {
   const database = await decodeSnapshot(ReadableStream.from([snapshot]), zxid);
   database.endSessions();

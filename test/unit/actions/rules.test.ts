@@ -154,7 +154,7 @@ test("the members' counts are added up, with each client's latest request", () =
   ];
   expect(
     mergeReports(
-      reports.map((report) => ({ ...report, expired: [], authorities: ruleAuthoritiesOf([]), warnings: [] })),
+      reports.map((report) => ({ ...reportOf([]), ...report, authorities: ruleAuthoritiesOf([]) })),
     ),
   ).toEqual([
     stored(1, { count: 7, clients: [client("b", 6, 9), client("a", 1, 1)] }),
@@ -186,6 +186,7 @@ test("a rule is suggested for each subtree that has none, unless it has too many
 const reportOf = (rules: RuleStatus[], warnings: string[] = []): RulesReport => ({
   serverId: 1,
   authorities: { exempt: [], managers: [] },
+  historyNeedsAdministrator: true,
   rules,
   expired: [],
   warnings,

@@ -11,7 +11,6 @@ import {
   MOVE_LEASE,
   MoveIntent,
   MoveNotice,
-  PROBE_STAYS_OPEN,
   writeMoveNotice,
 } from "../../../protocol/move-wire.ts";
 import type { SessionId } from "../../../protocol/session-id.ts";
@@ -96,7 +95,7 @@ export class SessionMoves {
     const { connections, outbox } = this.#context;
     const canTake = this.#isOffering && !this.#isStopping && !this.#heartbeats.isCutOff;
     if (!canTake || this.#probed.has(connection)) connections.close(connection);
-    else writeMoveNotice(outbox.writer(connection), MoveNotice.ready, this.#journal!.after, PROBE_STAYS_OPEN);
+    else writeMoveNotice(outbox.writer(connection), MoveNotice.ready, this.#journal!.after, 0);
     this.#probed.add(connection);
   }
 

@@ -27,7 +27,7 @@ const PARTS: Readonly<Record<string, string>> = {
 
 /**
  * The one script that changes a host. It runs in a folder with the new files. Each step of `apply` can be repeated,
- * and needs only commands that 0.10.0 has too, because a host can still run it during an upgrade.
+ * and needs only commands that the last release has too, because a host can still run it during an upgrade.
  *
  * @param origin what a server without data starts from. With null, it neither votes nor serves until a leader has sent
  *   it the data.

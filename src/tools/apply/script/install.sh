@@ -52,10 +52,6 @@ restore() {
   [ "$restore_sessions" != end ] || sessions=" Its sessions end."
   set -- "$@" "--$restore_sessions-sessions"
   report=$(in_service menagerie restore "${restore_from:-$backups}" "$@" 2>"$stage/.notes") || fail "$(cat "$stage/.notes")"
-  # On a host that still has 0.10.0, a plain restore can choose among several branches by time, which could give this ensemble the data of another.
-  if [ -z "$restore_branch" ] && grep -q -e 'With --branch' "$stage/.notes"; then
-    fail "The location has the backups of several ensembles. Choose one with --branch. $(cat "$stage/.notes")"
-  fi
   sed -n '/you can also restore/s/^/warn: /p' "$stage/.notes"
   printf '%s\n' "$report" | sed -n "1s/.*/restored: &$sessions/p" || true
 }

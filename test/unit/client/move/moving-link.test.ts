@@ -10,7 +10,6 @@ import {
   MoveIntent,
   MoveNotice,
   moveIntentOf,
-  PROBE_STAYS_OPEN,
   writeMoveNotice,
   writeMoveTrailer,
 } from "../../../../src/protocol/move-wire.ts";
@@ -83,7 +82,7 @@ it("probes one server first, and ends the other probes that are still connecting
     expect(links).toHaveLength(after!);
   }
   links[1]!.handler.opened();
-  notify(1, MoveNotice.ready, PROBE_STAYS_OPEN);
+  notify(1, MoveNotice.ready, 0);
   expect(links.map(({ isClosed }) => isClosed)).toEqual([false, false, true, true]);
 });
 

@@ -10,7 +10,6 @@ import { JuteWriter } from "../../../../src/protocol/jute-writer.ts";
 import {
   MOVE_XID,
   MoveNotice,
-  PROBE_STAYS_OPEN,
   writeLoginNotice,
   writeMoveTrailer,
 } from "../../../../src/protocol/move-wire.ts";
@@ -202,7 +201,7 @@ test("a probe's connection is handed over if its own server has accepted, even i
   probes.send({ servers: [A, B, C], endsMs: 1000 }, 0);
   for (const { handler } of ports.dialed) handler.opened();
   for (const { handler } of ports.dialed.slice(1))
-    for (const byte of notice("ready", PROBE_STAYS_OPEN)) handler.received(Uint8Array.of(byte));
+    for (const byte of notice("ready")) handler.received(Uint8Array.of(byte));
   ports.dialed[1]!.handler.closed({ kind: "lost", message: "" });
   const handler = { opened() {}, received: vi.fn(), closed() {} };
   expect([A, B, C].filter((server) => probes.take(server, handler))).toEqual([C]);
@@ -372,8 +371,7 @@ test("a probe ends at its deadline, or if it is not taken, and a taken one repor
   const probes = new ServerProbes(ports.dial.bind(ports), { isUseful: () => true, settled() {} });
   probes.send({ servers: [A, B, C, { host: "d", port: 1 }], endsMs: 1000 }, 0);
   for (const { handler } of ports.dialed) handler.opened();
-  for (const at of [0, 1, 2])
-    ports.dialed[at]!.handler.received(notice(at === 0 ? "leave" : "ready", PROBE_STAYS_OPEN));
+  for (const at of [0, 1, 2]) ports.dialed[at]!.handler.received(notice(at === 0 ? "leave" : "ready"));
   const handler = { opened() {}, received() {}, closed: vi.fn() };
   expect([A, B].filter((server) => probes.take(server, handler))).toEqual([B]);
   for (const nowMs of [999, 1000]) {

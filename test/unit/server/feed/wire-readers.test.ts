@@ -3,7 +3,7 @@
 import { expect, test, vi } from "vitest";
 import { VirtualClock } from "../../../../sim/virtual/virtual-clock.ts";
 import { FeedEndedError } from "../../../../src/protocol/feed.ts";
-import { FeedRequest, QUERY_PREFIX } from "../../../../src/protocol/feed-wire.ts";
+import { FeedRequest } from "../../../../src/protocol/feed-wire.ts";
 import { HistoryAction, HistoryRequest } from "../../../../src/protocol/history-wire.ts";
 import { JuteWriter } from "../../../../src/protocol/jute-writer.ts";
 import { startFeed } from "../../../../src/server/feed/start-feed.ts";
@@ -11,7 +11,6 @@ import { WireFeeds } from "../../../../src/server/feed/wire-feeds.ts";
 import { QueryPages } from "../../../../src/server/history/query-pages.ts";
 import { WireQueries } from "../../../../src/server/history/wire-queries.ts";
 import { CoreHarness } from "../../../support/core/core-harness.ts";
-import { newMachine } from "../../../support/core/pipeline-parts.ts";
 import { becomeAdministrator, storeRule } from "../../../support/core/rule-fixture.ts";
 import { HeldCalls, hasSettled } from "../../../support/held-calls.ts";
 import { override } from "../../../support/override.ts";
@@ -115,20 +114,6 @@ test("a query cannot be opened twice under one number", async () => {
   const { send } = serving("query");
   await send(1, 1, "open");
   await expect(send(1, 1, "open")).rejects.toThrow("already open");
-});
-
-test("a query that a client of 0.10.0 has sent as a feed ends with that feed", async () => {
-  const [machine, close] = [newMachine({ connections: new Map([[1, coreConnection()]]) }), vi.fn()];
-  const wire = new WireFeeds(
-    adminContext().hub,
-    partsWithHistory({ machine: () => machine, history: { open: () => queryPages({ next() {}, close }) } }),
-  );
-  for (const isClosing of [false, true])
-    await wire.serve(
-      1,
-      FeedRequest.encode({ feed: 1, isClosing, path: "/", isRecursive: true, from: `${QUERY_PREFIX}{}` }),
-    );
-  expect(close).toHaveBeenCalledOnce();
 });
 
 test("a feed waits for consecutive holds, and is subject to the rules for its session", async () => {

@@ -110,6 +110,7 @@ it("the members' counts are added up by client", () => {
       serverId,
       expired: [],
       authorities: ruleAuthoritiesOf([]),
+      historyNeedsAdministrator: true,
       warnings: [],
       rules: [{ id: "1", znode: "z", rule: "", count, clients: [client] }],
     };

@@ -136,7 +136,6 @@ test.each([
 test.each([
   [0, []],
   [2, ["leaderless"]],
-  [3, ["leaderless"]],
 ])("a leader that has given up answers the token %i with %j", (token, kinds) => {
   const { leave, monitor, msUntil, send } = joining({ currentEpoch: 1 });
   const leader = idleLeader({ isServing: false, isQuorumConnected: false });

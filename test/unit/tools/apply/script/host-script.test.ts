@@ -214,7 +214,8 @@ describe.skipIf(process.platform === "win32")("the host script", () => {
     setMenagerie('[ $1 = check ] || { echo "no backup" >&2; exit 1; }');
     await expect(step("install")).rejects.toThrow("no backup");
     expect(["data/myid", MARKER].map(read)).toEqual([undefined, ""]);
-    setMenagerie(`[ $1 = restore ] || exit 0; echo "With --branch, you can also restore main" >&2
+    setMenagerie(`[ $1 = restore ] || exit 0
+      [ $5 = --branch ] || { echo "Choose one with --branch" >&2; exit 1; }
       mkdir -p "$4/version-2"; echo "$2 $6" >"$4/version-2/snapshot.1"`);
     for (const name of ["check", "install"])
       await expect(step(name)).rejects.toThrow("Choose one with --branch");
