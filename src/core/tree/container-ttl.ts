@@ -89,8 +89,8 @@ function* rowsOf(tree: DataTree): Iterator<NodeRef> {
 
 /**
  * Schedules the deletion of empty containers and expired TTL znodes, on a leader or standalone server. Call {@link
- * step} at {@link nextDeadline} and propose a deleteContainer for each path it returns. That request is validated
- * again. A failure can be ignored, because the next round will revisit the znode.
+ * step} at {@link nextDeadline} and propose a deleteContainer for each path it returns. That request fails if the
+ * znode has changed. A failure can be ignored, because the next round will revisit the znode.
  */
 export class ContainerReaper {
   readonly #tree: DataTree;

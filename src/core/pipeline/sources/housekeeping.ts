@@ -82,11 +82,17 @@ export class Housekeeping {
     this.#delete(paths);
   }
 
+  /** Requests the deletion of znodes that have just been judged, each only in the state that the tree shows now. */
   #delete(paths: readonly string[]): void {
-    const { turn } = this.#context;
-    for (const path of paths) {
-      this.#next.take(ownRequest(turn, deleteContainer, null, (body) => body.writeString(path)));
-    }
+    const { database, turn } = this.#context;
+    const { tree } = database;
+    const requests = paths.map((path) =>
+      ownRequest(turn, deleteContainer, null, (body) => {
+        body.writeString(path);
+        body.writeZxid(tree.mzxid(tree.lookup(path)));
+      }),
+    );
+    for (const request of requests) this.#next.take(request);
   }
 
   /** See {@link ContainerReaper.overdue}. */

@@ -10,10 +10,11 @@ import { ErrorCode } from "../../../../src/protocol/error-code.ts";
 import { OpCode } from "../../../../src/protocol/opcode.ts";
 import { CheckStatRequest } from "../../../../src/protocol/operations/bulk/reads.ts";
 import { CONFIG_PATH } from "../../../../src/protocol/path.ts";
+import { long, ustring } from "../../../../src/protocol/record.ts";
 import { RULES_PATH } from "../../../../src/protocol/rules.ts";
 import type { Zxid } from "../../../../src/protocol/zxid.ts";
 import { ANY_STAT } from "../../../support/core/bulk-requests.ts";
-import { CoreHarness } from "../../../support/core/core-harness.ts";
+import { CoreHarness, encode } from "../../../support/core/core-harness.ts";
 import { newContext, openConnection, requestOf } from "../../../support/core/pipeline-parts.ts";
 import { submit } from "../../../support/core/random-writes.ts";
 import {
@@ -139,9 +140,10 @@ test.each([
   [wire.create("/n", { op: 21, flags: 5, ttl: 1n }), 21],
   [asOpcode(OpCode.createIfNotExists, wire.create("/n", { flags: 4 })), 19],
 ])("$label makes a znode without an owner, which is reaped only while it is empty", (request, type) => {
-  const { prepare, errorOf } = start();
-  const reap = () => prepare(wire.remove("/n"), deleteContainer);
+  const { prepare, errorOf, stage } = start();
   expect(prepare(request)).toMatchObject({ type });
+  const judged = Buffer.from(encode(ustring, "/n", long, stage.zxid));
+  const reap = () => prepare(wire.request(OpCode.deleteContainer, "", judged), deleteContainer);
   const body = Buffer.from(
     CheckStatRequest.encode({ path: "/n", version: -1, stat: { ...ANY_STAT, ownerHi: 0, ownerLo: 0 } }),
   );
