@@ -1,5 +1,5 @@
 import type { Client, GetResult } from "../client/index.ts";
-import { INSPECTIONS, type Inspections } from "../protocol/inspection.ts";
+import { INSPECTIONS, type Inspections, inspectionIn } from "../protocol/inspection.ts";
 import { childOf } from "../protocol/path.ts";
 import { absence } from "./walk/paced-walk.ts";
 
@@ -11,16 +11,6 @@ export async function inspect<Subject extends keyof Inspections>(
 ): Promise<Inspections[Subject] | undefined> {
   const reply = await client.get(childOf(path, INSPECTIONS[subject])).catch(absence);
   return typeof reply === "string" ? undefined : inspectionIn<Subject>(reply);
-}
-
-const DECODER = new TextDecoder();
-
-/** Decodes the reply to an inspection. A real znode with that name has a czxid. */
-export function inspectionIn<Subject extends keyof Inspections>({
-  data,
-  stat,
-}: GetResult): Inspections[Subject] | undefined {
-  return stat.czxid === 0 ? JSON.parse(DECODER.decode(data!)) : undefined;
 }
 
 /** The path that the server sees. */

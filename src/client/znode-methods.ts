@@ -131,7 +131,7 @@ export abstract class ZnodeMethods extends SessionMethods {
   /**
    * Creates a znode with its missing ancestors, or replaces its data if it exists. Resolves with the new Stat. It may
    * take several requests, so await it before a call that depends on it.
-   * @throws KeeperError NOAUTH, NOCHILDRENFOREPHEMERALS, QUOTAEXCEEDED
+   * @throws KeeperError NOAUTH, NOCHILDRENFOREPHEMERALS, NOTEMPTY, QUOTAEXCEEDED
    * @example
    * ```ts
    * await zk.put("/config/db/url", "postgres://db1");

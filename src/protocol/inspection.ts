@@ -35,3 +35,13 @@ export interface SubtreePolicy {
   /** For a quota: whether this server has `enforceQuota`. Servers of 0.10.0 do not report this. */
   readonly isEnforced?: boolean;
 }
+
+const DECODER = new TextDecoder();
+
+/** Decodes the reply to an inspection. A real znode with that name has a czxid. */
+export function inspectionIn<Subject extends keyof Inspections>(reply: {
+  readonly data: Uint8Array | null;
+  readonly stat: { readonly czxid: number };
+}): Inspections[Subject] | undefined {
+  return reply.stat.czxid === 0 ? JSON.parse(DECODER.decode(reply.data!)) : undefined;
+}

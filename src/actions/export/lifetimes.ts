@@ -1,9 +1,9 @@
 // Finds out which znodes are containers or have a TTL. Apache's servers do not reveal that, so theirs look persistent.
 
 import type { Client, GetResult } from "../../client/index.ts";
-import { INSPECTIONS, type ZnodeInspection } from "../../protocol/inspection.ts";
+import { INSPECTIONS, inspectionIn, type ZnodeInspection } from "../../protocol/inspection.ts";
 import { childOf } from "../../protocol/path.ts";
-import { inspect, inspectionIn } from "../inspect.ts";
+import { inspect } from "../inspect.ts";
 import type { Lifetime } from "./export-format.ts";
 
 /** The calls that reveal lifetimes. */

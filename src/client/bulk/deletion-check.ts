@@ -1,6 +1,6 @@
 import { batches } from "../../base/batches.ts";
 import type { ScanPosition } from "../../protocol/children-scan.ts";
-import { INSPECTIONS, type SubtreePolicy } from "../../protocol/inspection.ts";
+import { INSPECTIONS, inspectionIn } from "../../protocol/inspection.ts";
 import { ignoreCode, isCode } from "../../protocol/is-code.ts";
 import { childOf, parentOf, pathAndAncestors, withoutChroot, ZOOKEEPER_PATH } from "../../protocol/path.ts";
 import { TRIAL_END } from "../../protocol/trial.ts";
@@ -160,9 +160,7 @@ class DeletePermissions {
     const client = this.#client;
     const absent = ignoreCode("NONODE", "NOAUTH");
     const reply = await client.get(childOf(root, INSPECTIONS.policies), this.#options).catch(absent);
-    // A real znode with that name has a czxid.
-    if (reply?.stat.czxid !== 0) return;
-    const policies: SubtreePolicy[] = JSON.parse(new TextDecoder().decode(reply.data!));
+    const policies = (reply && inspectionIn<"policies">(reply)) ?? [];
     for (const { top, deniesWrites } of policies) {
       // A rule above the root denies the first delete, and the listings meet the znodes that may not be read.
       if (!deniesWrites || !pathAndAncestors(top).includes(withChroot(client.chroot, root))) continue;

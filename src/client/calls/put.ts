@@ -1,5 +1,7 @@
 import { type Data, znodeData, znodePath } from "../../protocol/argument-schemas.ts";
-import { isCode } from "../../protocol/is-code.ts";
+import { INSPECTIONS, inspectionIn } from "../../protocol/inspection.ts";
+import { ignoreCode, isCode } from "../../protocol/is-code.ts";
+import { childOf } from "../../protocol/path.ts";
 import type { Stat } from "../../protocol/records/data.ts";
 import type { BasicCalls, CallContext } from "../call-context.ts";
 import { type CallOptions, callOptionsOf, PUT, type PutOptions } from "../call-options.ts";
@@ -51,8 +53,16 @@ async function replace(
   const stat = await client.exists(path, limits());
   if (stat === null) return null;
   const { version, ephemeralOwner: owner } = stat;
-  const isKept = mode === "persistent" ? owner.isZero() : client.session?.id.equals(owner) === true;
-  if (isKept) return client.set(path, data, { ...limits(), version });
+  const isKept =
+    mode === "persistent"
+      ? owner.isZero() && (await isPersistent(client, path, limits()))
+      : client.session?.id.equals(owner) === true;
+  if (isKept) {
+    const written = await client.set(path, data, { ...limits(), version });
+    // A znode that was created again can have the same version, and a new ACL can have hidden the lifetime.
+    if (written.czxid === stat.czxid && written.aversion === stat.aversion) return written;
+    return replace(client, path, data, options);
+  }
   // Without an `acl`, the new znode must not be more open than the one that it replaces.
   const kept = acl ?? (await client.getAcl(path, limits())).acl;
   // Not every server returns a Stat from a create in a multi, but all do from a set.
@@ -61,4 +71,13 @@ async function replace(
     limits(),
   );
   return (results as { readonly stat: Stat }[])[2]!.stat;
+}
+
+/**
+ * Whether a znode without an owner is neither a container nor a TTL znode, which a Stat does not show. Apache's servers
+ * do not tell either, so on them every such znode counts as persistent.
+ */
+async function isPersistent(client: BasicCalls, path: string, options: CallOptions): Promise<boolean> {
+  const reply = await client.get(childOf(path, INSPECTIONS.znode), options).catch(ignoreCode("NONODE"));
+  return reply === undefined || inspectionIn<"znode">(reply)?.mode === "persistent";
 }
