@@ -1,4 +1,4 @@
-import type { Client } from "../client/index.ts";
+import { type Client, op, type WriteOp } from "../client/index.ts";
 import { isCode } from "../protocol/is-code.ts";
 import { childOf, parentOf, QUOTA_PATH, ZOOKEEPER_PATH } from "../protocol/path.ts";
 import type { QuotaNumbers } from "../protocol/quota-text.ts";
@@ -56,14 +56,26 @@ export async function createQuota(client: Client, path: string, limits: QuotaNum
     at = childOf(at, name);
     if ((await client.exists(at)) === null) await tolerating("NODEEXISTS", client.create(at, { data: null }));
   }
-  await client.create(limitsPath(path), { data: limitsText(limits) });
-  await client.create(statsPath(path), { data: INITIAL_STATS });
+  // Limits without a stats znode enforce nothing, so one txn creates both (ZOOKEEPER-5117).
+  await client.multi([op.create(limitsPath(path), { data: limitsText(limits) }), createStats(path)]);
 }
 
-/** Removes the quota of `path`, and the znodes of the quota tree that become empty. */
+/** Replaces the limits of a quota. It adds the stats znode if an interrupted client has created only the limits. */
+export async function updateQuota(client: Client, path: string, limits: QuotaNumbers): Promise<void> {
+  if ((await client.exists(statsPath(path))) !== null) await client.set(limitsPath(path), limitsText(limits));
+  else await client.multi([op.set(limitsPath(path), limitsText(limits)), createStats(path)]);
+}
+
+function createStats(path: string): WriteOp {
+  return op.create(statsPath(path), { data: INITIAL_STATS });
+}
+
+/** Removes the quota of `path` in one txn, and then the znodes of the quota tree that become empty. */
 export async function removeQuota(client: Client, path: string): Promise<void> {
   const root = QUOTA_PATH + path;
-  for (const name of (await client.children(root)).children) await client.delete(childOf(root, name));
+  // Other children belong to paths below `path`, and must not make the txn fail.
+  const names = (await client.children(root)).children.filter((name) => name === LIMITS_NAME || name === STATS_NAME);
+  await client.multi(names.map((name) => op.delete(childOf(root, name))));
   for (let at: string | undefined = root; at !== undefined && at !== QUOTA_PATH; at = parentOf(at)) {
     if ((await client.children(at)).children.length > 0) return;
     await client.delete(at);

@@ -3,10 +3,10 @@ import {
   createQuota,
   isQuotaEnforced,
   limitsPath,
-  limitsText,
   quotaBelow,
   removeQuota,
   statsPath,
+  updateQuota,
 } from "../../actions/quota.ts";
 import type { Client } from "../../client/index.ts";
 import { QUOTA_PATH } from "../../protocol/path.ts";
@@ -44,7 +44,7 @@ export async function writeQuota(client: Client, path: string, limits: QuotaLimi
   const { count, bytes, countHardLimit, byteHardLimit } = limits;
   if (Math.max(count, bytes, countHardLimit, byteHardLimit) < 0) {
     if (present !== null) await removeQuota(client, path);
-  } else if (present !== null) await client.set(limitsPath(path), limitsText(limits));
+  } else if (present !== null) await updateQuota(client, path, limits);
   else await addQuota(client, path, limits);
 }
 

@@ -9,6 +9,7 @@ import {
   quotaBelow,
   removeQuota,
   statsPath,
+  updateQuota,
 } from "../../../actions/quota.ts";
 import type { Client } from "../../../client/client.ts";
 import { KeeperError } from "../../../client/errors.ts";
@@ -99,9 +100,8 @@ async function write(
   const isNew = (await client.exists(limitsPath(path))) === null;
   const before = isNew ? NO_QUOTA : (parseQuota((await client.get(limitsPath(path))).data) ?? NO_QUOTA);
   const limits = { ...before, ...change };
-  if (isNew) await createQuota(client, path, limits);
+  await (isNew ? createQuota : updateQuota)(client, path, limits);
   warn(context, limits, parseQuota((await client.get(statsPath(path))).data) ?? NO_QUOTA);
-  if (!isNew) await client.set(limitsPath(path), limitsText(limits));
   return limits;
 }
 
