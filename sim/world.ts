@@ -47,9 +47,9 @@ export function memberAddress(server: number, role: "participant" | "observer"):
   return `${hostOf(server)}:${QUORUM_PORT}:${ELECTION_PORT}:${role};${CLIENT_PORT}`;
 }
 
-/** Creates a database with the options of the simulated servers. */
+/** Creates a database that reads the txns of every mode as the simulated servers do. */
 export function emptyDatabase(): Database {
-  return new Database({ hasDigest: true, hasExtendedTypes: false, emulate353TTLNodes: false });
+  return new Database({ hasDigest: true, hasExtendedTypes: true, emulate353TTLNodes: false });
 }
 
 function isLearnerPort(port: number): boolean {

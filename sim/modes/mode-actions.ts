@@ -1,12 +1,14 @@
 import { op } from "../../src/client/operations.ts";
 import type { WorkloadAction } from "../run/ensemble-workload.ts";
 import { bulkAction } from "./bulk-actions.ts";
+import { lifetimeActions } from "./lifetime-actions.ts";
 import type { Mode } from "./mode.ts";
 import { pipelinedMix } from "./overload.ts";
 
 /** Returns the additional client actions for a mode. */
 export function modeActions({ name: mode, sessions }: Mode): readonly WorkloadAction[] {
   if (mode === "overload") return [pipelinedMix, pipelinedMix];
+  if (mode === "lifetimes") return lifetimeActions();
   if (sessions === "global") return [];
   return [
     (self) => self.create("ephemeral-sequential"),

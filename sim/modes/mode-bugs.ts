@@ -9,6 +9,7 @@ import {
   readOnlyUnrequested,
 } from "../bugs/read-only.ts";
 import { sessionsNeverExpire } from "../bugs/sessions-never-expire.ts";
+import { staleCleanUp } from "../bugs/stale-clean-up.ts";
 import { upgradeWithoutTxn } from "../bugs/upgrade-without-txn.ts";
 
 /** Bugs that show only in a particular mode. */
@@ -91,5 +92,13 @@ export const MODE_BUGS: readonly KnownBug[] = [
     seed: 1,
     mode: "epoch-ends",
     mutate: nextEpochAckedBeforeStored,
+  },
+  {
+    name: "stale-clean-up",
+    source: "ZOOKEEPER-5129, client-protocol 4.5",
+    detectedBy: ["clean-up"],
+    seed: 1,
+    mode: "lifetimes",
+    patch: staleCleanUp,
   },
 ];

@@ -1,3 +1,4 @@
+import { CleanUp } from "../checkers/clean-up.ts";
 import { ClientOrder } from "../checkers/clients/client-order.ts";
 import { FencedConnection } from "../checkers/clients/fenced-connection.ts";
 import { LateExpiry } from "../checkers/clients/late-expiry.ts";
@@ -17,6 +18,7 @@ export function modeCheckers({ name, sessions }: Mode): Checker[] {
     new ClientOrder(),
     new Steady(),
     new Phantoms(),
+    ...(name === "lifetimes" ? [new CleanUp()] : []),
     ...(name === "sasl" ? [new Logins()] : []),
     ...(name === "congested" ? [new LateExpiry(), new FencedConnection()] : []),
   ];

@@ -1,6 +1,7 @@
 import { createPrng } from "../../src/base/prng.ts";
 import { ORACLE_FILE } from "../features/oracle-operator.ts";
 import { SASL_FLAG, SASL_SETTINGS } from "../features/sasl.ts";
+import { LIFETIME_SETTINGS } from "./lifetime-actions.ts";
 import { OVERLOAD_SETTINGS } from "./overload.ts";
 
 /** The modes, each of which selects a set of optional features. */
@@ -16,6 +17,7 @@ export const MODE_NAMES = [
   "oracle",
   "overload",
   "congested",
+  "lifetimes",
 ] as const;
 export type ModeName = (typeof MODE_NAMES)[number];
 
@@ -78,6 +80,7 @@ export function modeOf(seed: number, name?: ModeName): Mode {
 export function modeSettings({ name, sessions }: Mode): readonly string[] {
   if (name === "sasl") return SASL_SETTINGS;
   if (name === "overload") return OVERLOAD_SETTINGS;
+  if (name === "lifetimes") return LIFETIME_SETTINGS;
   if (name === "oracle") return [`oraclePath=${ORACLE_FILE}`];
   if (sessions === "global") return [];
   return ["localSessionsEnabled=true", `localSessionsUpgradingEnabled=${sessions === "upgrading"}`];

@@ -1,4 +1,6 @@
 import { describe, expect, it } from "vitest";
+import { PLANTED_BUGS } from "../../sim/bugs/planted-bugs.ts";
+import { findDetection } from "../../sim/bugs/update-seeds.ts";
 import { runEnsemble } from "../../sim/run/ensemble-run.ts";
 import { expectNoViolation } from "../support/core/expect-no-violation.ts";
 
@@ -29,6 +31,15 @@ describe("an ensemble in its rarer modes", { timeout: 120_000 }, () => {
     expect(acknowledged).toBeGreaterThan(50);
     for (const what of ["waits for a turn", "requests delayed by a limit", "requests rejected by a limit"])
       expect(modeCounts.get(what), what).toBeGreaterThan(0);
+  });
+
+  it.each([1, 2, 3])("mode lifetimes deletes only what has expired, at seed %i", async (seed) => {
+    const { acknowledged } = await expectNoViolation({ seed, mode: "lifetimes", faultsMs: 10_000 });
+    expect(acknowledged).toBeGreaterThan(50);
+  });
+
+  it("mode lifetimes has writes in flight that a stale clean-up deletes", async () => {
+    expect(await findDetection(PLANTED_BUGS.get("stale-clean-up")!, 5)).toMatchObject({ checker: "clean-up" });
   });
 
   it("mode congested has slow loads, abandoned handshakes, frozen clients and stalled threads", async () => {
