@@ -71,5 +71,7 @@ function reasonToKeep(znode: Expiring | undefined, timeMs: number): string | und
   if (znode.ttlMs === undefined) return znode.hasHadChild ? undefined : "has never had a child";
   const ageMs = timeMs - znode.modifiedMs;
   // A znode with a date in the future expires by the leader's monotonic clock, which no txn shows.
-  return ageMs >= 0 && ageMs <= znode.ttlMs ? `was written ${ageMs} ms before, with a TTL of ${znode.ttlMs} ms` : undefined;
+  return ageMs >= 0 && ageMs <= znode.ttlMs
+    ? `was written ${ageMs} ms before, with a TTL of ${znode.ttlMs} ms`
+    : undefined;
 }

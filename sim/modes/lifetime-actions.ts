@@ -27,7 +27,9 @@ export function lifetimeActions(): WorkloadAction[] {
     };
   return [
     ...Array<WorkloadAction>(8).fill(renew),
-    ...[{}, TTL, CONTAINER].map((lifetime) => afterEmptying((path) => [op.delete(path), op.create(path, lifetime)])),
+    ...[{}, TTL, CONTAINER].map((lifetime) =>
+      afterEmptying((path) => [op.delete(path), op.create(path, lifetime)]),
+    ),
     afterEmptying((path) => [op.create(`${path}/child`, TTL)]),
   ];
 }

@@ -74,7 +74,9 @@ function createStats(path: string): WriteOp {
 export async function removeQuota(client: Client, path: string): Promise<void> {
   const root = QUOTA_PATH + path;
   // Other children belong to paths below `path`, and must not make the txn fail.
-  const names = (await client.children(root)).children.filter((name) => name === LIMITS_NAME || name === STATS_NAME);
+  const names = (await client.children(root)).children.filter(
+    (name) => name === LIMITS_NAME || name === STATS_NAME,
+  );
   await client.multi(names.map((name) => op.delete(childOf(root, name))));
   for (let at: string | undefined = root; at !== undefined && at !== QUOTA_PATH; at = parentOf(at)) {
     if ((await client.children(at)).children.length > 0) return;

@@ -39,7 +39,9 @@ describe("an ensemble in its rarer modes", { timeout: 120_000 }, () => {
   });
 
   it("mode lifetimes has writes in flight that a stale clean-up deletes", async () => {
-    expect(await findDetection(PLANTED_BUGS.get("stale-clean-up")!, 5)).toMatchObject({ checker: "clean-up" });
+    expect(await findDetection(PLANTED_BUGS.get("stale-clean-up")!, 5)).toMatchObject({
+      checker: "clean-up",
+    });
   });
 
   it("mode congested has slow loads, abandoned handshakes, frozen clients and stalled threads", async () => {

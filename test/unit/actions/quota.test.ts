@@ -8,7 +8,8 @@ import { actionWorld, intercept } from "../../support/clients/action-world.ts";
 const world = actionWorld();
 const LIMITS = { ...NO_QUOTA, countHardLimit: 1 };
 
-const statsOf = (root: string) => Promise.all([limitsPath(root), statsPath(root)].map((at) => world.zk.exists(at)));
+const statsOf = (root: string) =>
+  Promise.all([limitsPath(root), statsPath(root)].map((at) => world.zk.exists(at)));
 
 test("one txn creates both znodes of a quota", async () => {
   const root = await world.plant();
@@ -37,10 +38,13 @@ test("a quota is removed although an interrupted command has left znodes below i
   expect(await statsOf(root)).toEqual([null, null]);
 });
 
-test.each([true, false])("new limits are enforced, whether the stats znode was missing: %s", async (isMissing) => {
-  const root = await world.plant();
-  await createQuota(world.zk, root, NO_QUOTA);
-  if (isMissing) await world.zk.delete(statsPath(root));
-  await updateQuota(world.zk, root, LIMITS);
-  await expect(world.zk.create(`${root}/a`)).rejects.toMatchObject({ code: "QUOTAEXCEEDED" });
-});
+test.each([true, false])(
+  "new limits are enforced, whether the stats znode was missing: %s",
+  async (isMissing) => {
+    const root = await world.plant();
+    await createQuota(world.zk, root, NO_QUOTA);
+    if (isMissing) await world.zk.delete(statsPath(root));
+    await updateQuota(world.zk, root, LIMITS);
+    await expect(world.zk.create(`${root}/a`)).rejects.toMatchObject({ code: "QUOTAEXCEEDED" });
+  },
+);

@@ -23,7 +23,8 @@ function violationIn(bodies: readonly TxnBody[]): string | undefined {
   });
   const checker = new CleanUp();
   return (
-    checker.see({ kind: "committed", txns }) ?? checker.see({ kind: "settled", server: 1, database: newDatabase() })
+    checker.see({ kind: "committed", txns }) ??
+    checker.see({ kind: "settled", server: 1, database: newDatabase() })
   );
 }
 
