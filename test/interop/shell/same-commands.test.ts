@@ -49,6 +49,9 @@ const REPLACED: Readonly<Record<string, string>> = {
   "set /a/b silent": "set /a silent",
 };
 
+/** The lines that create or remove a quota when they are first typed. Our shell needs one txn for that, Apache's two. */
+const QUOTA_CHANGES: readonly CliStep[] = ["setquota -n 2 /z", "setquota -n 5 /y/k", "delquota /z"];
+
 async function runOn(
   server: Server,
   steps: readonly CliStep[],
@@ -57,7 +60,10 @@ async function runOn(
   const cli = await ZkCli.start(server.address, [], command);
   try {
     const answers: CliResult[] = [];
+    const quotaChanges = new Set(command === OURS ? QUOTA_CHANGES : []);
     for (const step of steps) {
+      // A rejected write takes the other zxid, so that later Stats can be compared.
+      if (quotaChanges.delete(step)) await cli.type("delete /nope");
       const replaced = typeof step === "string" ? (REPLACED[step] ?? step) : step;
       answers.push(comparable(await cli.type(replaced)));
       // Our shell marks the start and the end for `undo`. Two rejected writes take the same zxids in Apache's.
