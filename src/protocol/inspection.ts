@@ -28,11 +28,10 @@ export interface SubtreePolicy {
   /** Equal for two rules with the same effect, and for two quotas with the same limits. */
   readonly terms: string;
   readonly restrictsReads: boolean;
-  /** Servers of 0.10.0 do not report this. */
-  readonly restrictsWrites?: boolean;
+  readonly restrictsWrites: boolean;
   /** Whether the rules keep the caller from writing at `top`. */
   readonly deniesWrites: boolean;
-  /** For a quota: whether this server has `enforceQuota`. Servers of 0.10.0 do not report this. */
+  /** For a quota: whether this server has `enforceQuota`. */
   readonly isEnforced?: boolean;
 }
 

@@ -138,11 +138,9 @@ async function readZnodes(
   const results: (Promise<ReadZnode | Error | undefined> | ReadZnode | Error | undefined)[] = [];
   for (const [at, { path, acl, stat: earlier }] of znodes.entries()) {
     const value = values[at]!;
-    const lifetime = lifetimes[at];
     if (!value.isOk) results.push(absence(value.error) === "NOAUTH" ? value.error : undefined);
-    else if (lifetime === undefined || !hasSameAcl(value.stat, earlier))
-      results.push(readZnode(client, root, path).catch(denial));
-    else results.push(readOf(root, path, value, acl, lifetime));
+    else if (!hasSameAcl(value.stat, earlier)) results.push(readZnode(client, root, path).catch(denial));
+    else results.push(readOf(root, path, value, acl, lifetimes[at]!));
   }
   return Promise.all(results);
 }

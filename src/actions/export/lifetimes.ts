@@ -4,6 +4,7 @@ import type { Client, GetResult } from "../../client/index.ts";
 import { INSPECTIONS, inspectionIn, type ZnodeInspection } from "../../protocol/inspection.ts";
 import { childOf } from "../../protocol/path.ts";
 import { inspect } from "../inspect.ts";
+import { absence } from "../walk/paced-walk.ts";
 import type { Lifetime } from "./export-format.ts";
 
 /** The calls that reveal lifetimes. */
@@ -13,22 +14,24 @@ export interface LifetimeSource extends Pick<Client, "getMany"> {
   lifetimeOf?(path: string): Lifetime;
 }
 
-/** A result is undefined if that znode has to be asked alone. */
-export type LifetimeReader = (paths: readonly string[]) => Promise<readonly (Lifetime | undefined)[]>;
+export type LifetimeReader = (paths: readonly string[]) => Promise<readonly Lifetime[]>;
 
 /** The lifetime of one znode. */
 export async function lifetimeOf(source: LifetimeSource, path: string): Promise<Lifetime> {
   return source.lifetimeOf?.(path) ?? lifetimeIn(await inspect(source, "znode", path));
 }
 
-/** Returns a function for many znodes below `root`. A server of 0.10.0 answers only single inspections. */
+/** Returns a function for many znodes below `root`. */
 export async function lifetimeReader(source: LifetimeSource, root: string): Promise<LifetimeReader> {
   if (source.lifetimeOf !== undefined || (await inspect(source, "znode", root)) === undefined)
     return async (paths) => paths.map((path) => source.lifetimeOf?.(path) ?? {});
   return async (paths) =>
-    (await source.getMany(paths.map((path) => childOf(path, INSPECTIONS.znode)))).map((reply) =>
-      reply.isOk ? lifetimeIn(inspectionIn<"znode">(reply)) : undefined,
-    );
+    (await source.getMany(paths.map((path) => childOf(path, INSPECTIONS.znode)))).map((reply) => {
+      if (reply.isOk) return lifetimeIn(inspectionIn<"znode">(reply));
+      // The read of its data reports a znode that is gone or unreadable. Any other error is thrown.
+      absence(reply.error);
+      return {};
+    });
 }
 
 function lifetimeIn({ mode, ttlMs }: Partial<ZnodeInspection> = {}): Lifetime {
