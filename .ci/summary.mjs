@@ -39,7 +39,9 @@ for (const [cpu, path] of files.sort((a, b) => b[0] - a[0]).slice(0, SLOWEST_FIL
 
 console.log(`\n== summary of the tier ${process.env.TEST_TIER}: ${sum("seconds")} s, ${sum("cpu")} CPU s`);
 for (const step of steps)
-  console.log(`${step.name.padEnd(20)}${column(step.seconds)} s${column(step.cpu)} CPU s  ${verdictOf(step)}`);
+  console.log(
+    `${step.name.padEnd(20)}${column(step.seconds)} s${column(step.cpu)} CPU s  ${verdictOf(step)}`,
+  );
 console.log(`The results and logs are in ${folder}`);
 const missing = steps.filter(({ hasRun }) => !hasRun).map(({ name }) => name);
 if (missing.length > 0) console.log(`missing: ${missing.join(" ")}`);

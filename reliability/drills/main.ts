@@ -27,7 +27,12 @@ async function main(): Promise<number> {
     .option("--no-shrink", "print a generated drill that fails as it is")
     .option("--shrink-for <time>", "stop shrinking a drill after this time (default: no limit)", seconds)
     .option("--subject <product>", "a commit, or the directory of a built checkout", ".")
-    .option("--jobs <n>", "how many drills run side by side, unless they need an idle machine", wholeNumber(1), 1)
+    .option(
+      "--jobs <n>",
+      "how many drills run side by side, unless they need an idle machine",
+      wholeNumber(1),
+      1,
+    )
     .option("--only <side>", "run on `menagerie` or `apache` alone, and print the raw result")
     .option(
       "--deadline <time>",
@@ -77,7 +82,12 @@ async function main(): Promise<number> {
     const outcomes = await scheduleDrills(
       plans.size > 0 ? [...plans.values()].map(drillOf) : drills,
       async (drill) => {
-        const outcome = await runner.run(drill.name, plans.get(drill.name) ?? drill.name, options.only, drill);
+        const outcome = await runner.run(
+          drill.name,
+          plans.get(drill.name) ?? drill.name,
+          options.only,
+          drill,
+        );
         console.log(drill.name, JSON.stringify(outcome));
         return outcome;
       },

@@ -20,8 +20,7 @@ import { revokedSerialNumbers } from "../../src/tools/certs/revocation-list.ts";
 import { commitAll, git } from "../support/cli/git-copies.ts";
 import { runMenagerie } from "../support/cli/run-menagerie.ts";
 import { freeBasePort } from "../support/free-port.ts";
-import { extract } from "../support/release/extract.ts";
-import { bundle } from "../support/repository/bundle.ts";
+import { releasedCommand } from "../support/release/released-code.ts";
 import { temporaryDirectory } from "../support/servers/test-server.ts";
 import { until } from "../support/until.ts";
 
@@ -42,8 +41,7 @@ const UNIT_UPDATE = [
 async function ensembleOf(commit: string) {
   const root = temporaryDirectory("release");
   onTestFinished(() => rmSync(root, { recursive: true }));
-  extract(commit, ["src"], root);
-  await bundle([join(root, "src/cli/main.ts")], root);
+  const command = await releasedCommand(commit);
   const path = (name = ""): string => join(root, "ensemble", name);
   const read = (name: string): string => readFileSync(path(name), "utf8");
   const program = (name: string, text = ""): void =>
@@ -52,7 +50,7 @@ async function ensembleOf(commit: string) {
   for (const name of ["menagerie", "zkServer"]) program(name);
   const env = { PATH: `${root}/bin:${process.env.PATH}` };
   const released = (...args: string[]) =>
-    promisify(execFile)(process.execPath, [join(root, "main.mjs"), ...args, "--dir", path()], { env });
+    promisify(execFile)(process.execPath, [command, ...args, "--dir", path()], { env });
   async function apply(expected: number, ...flags: string[]): Promise<string> {
     const { code, out, err } = await runMenagerie([...APPLY, ...flags, "--dir", path()], { variables: env });
     expect(code, out + err).toBe(expected);

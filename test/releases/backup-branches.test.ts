@@ -5,8 +5,7 @@ import { promisify } from "node:util";
 import { expect, it, onTestFinished } from "vitest";
 import { startTestServer } from "../../src/testing/index.ts";
 import { runMenagerie } from "../support/cli/run-menagerie.ts";
-import { extract } from "../support/release/extract.ts";
-import { bundle } from "../support/repository/bundle.ts";
+import { releasedCommand } from "../support/release/released-code.ts";
 import { temporaryDirectory } from "../support/servers/test-server.ts";
 
 type Command = (...args: string[]) => Promise<string>;
@@ -22,10 +21,9 @@ it("today's backup restores and continues the branches that ae4e6f32 has written
 }, async () => {
   const root = temporaryDirectory("release");
   onTestFinished(() => rmSync(root, { recursive: true }));
-  extract("ae4e6f32", ["src"], root);
-  await bundle([join(root, "src/cli/main.ts")], root);
+  const command = await releasedCommand("ae4e6f32");
   const released: Command = async (...args) => {
-    const { stdout, stderr } = await promisify(execFile)(process.execPath, [join(root, "main.mjs"), ...args]);
+    const { stdout, stderr } = await promisify(execFile)(process.execPath, [command, ...args]);
     return stdout + stderr;
   };
   const location = join(root, "backups");

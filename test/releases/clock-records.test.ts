@@ -1,6 +1,6 @@
 // The records that a4340e95f added for wrong clocks and for holes. Its own code writes them, and today's reads them.
 import { execFile } from "node:child_process";
-import { cpSync, readdirSync, renameSync, writeFileSync } from "node:fs";
+import { cpSync, readdirSync, renameSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { expect, it, onTestFinished } from "vitest";
@@ -12,23 +12,15 @@ import * as retention from "../../src/storage/set-aside/set-retention.ts";
 import { startTestServer } from "../../src/testing/index.ts";
 import { directoryWith } from "../support/cli/directories.ts";
 import { runMenagerie } from "../support/cli/run-menagerie.ts";
-import { extract } from "../support/release/extract.ts";
+import { releasedCommand, releasedModules } from "../support/release/released-code.ts";
 import { RELEASES } from "../support/release/releases.ts";
-import { bundle } from "../support/repository/bundle.ts";
 
 const RELEASE = RELEASES.find(({ commit }) => commit === "a4340e95f")!;
 
 it("the next backup repeats the last divergence", async () => {
-  const [root, dataDir, restored, location] = [
-    directoryWith(),
-    directoryWith(),
-    directoryWith(),
-    directoryWith(),
-  ];
-  extract(RELEASE.commit, ["src"], root);
-  await bundle([join(root, "src/cli/main.ts")], root);
-  const released = (...args: string[]) =>
-    promisify(execFile)(process.execPath, [join(root, "main.mjs"), ...args]);
+  const [dataDir, restored, location] = [directoryWith(), directoryWith(), directoryWith()];
+  const command = await releasedCommand(RELEASE.commit);
+  const released = (...args: string[]) => promisify(execFile)(process.execPath, [command, ...args]);
   const lastPart = async () =>
     (await new BackupArchive(directoryStore(createNodeDisk(), location)).catalog()).findLast(isReadable)!;
   async function create(dataDir: string, path: string): Promise<void> {
@@ -54,11 +46,8 @@ it("the next backup repeats the last divergence", async () => {
 });
 
 it("a set whose name lies in the future ages from the time in its file dated.MS", async () => {
-  const [root, dataDir] = [directoryWith(), directoryWith()];
-  extract(RELEASE.commit, ["src"], root);
-  writeFileSync(join(root, "library.ts"), 'export * from "./src/storage/set-aside/set-retention.ts";');
-  await bundle([join(root, "library.ts")], root);
-  const release: typeof retention = await import(join(root, "library.mjs"));
+  const dataDir = directoryWith();
+  const release = await releasedModules<typeof retention>(RELEASE.commit, "storage/set-aside/set-retention");
   const folder = join(dataDir, "version-2");
   cpSync(join(RELEASE.recording, "tools/set-aside"), folder, { recursive: true });
   const setFiles = () => readdirSync(folder).filter((name) => name.startsWith("dropped."));

@@ -7,20 +7,17 @@ import { op } from "../../src/client/index.ts";
 import { startTestServer } from "../../src/testing/index.ts";
 import { directoryWith, filesIn, replacePauses } from "../support/cli/directories.ts";
 import { runMenagerie } from "../support/cli/run-menagerie.ts";
-import { extract } from "../support/release/extract.ts";
-import { bundle } from "../support/repository/bundle.ts";
+import { releasedCommand } from "../support/release/released-code.ts";
 
 const FILES = { a: "1", binary: "\x00\xff", empty: "", folder: null, "d/zknode.data": "parent", "d/x": "1" };
 
 it.each(["4142a6e0", "ae4e6f32"])("a directory that %s has exported is continued whole", async (commit) => {
-  const release = directoryWith();
-  extract(commit, ["src"], release);
-  await bundle([join(release, "src/cli/main.ts")], release);
+  const command = await releasedCommand(commit);
   await using server = await startTestServer();
   const zk = await server.connect();
   const login = ["--server", server.connectString, "--auth", "ann:s3cr3t"];
   const runRelease = (...args: string[]) =>
-    promisify(execFile)(process.execPath, [join(release, "main.mjs"), ...args, ...login]);
+    promisify(execFile)(process.execPath, [command, ...args, ...login]);
   const exportTo = (dir: string) => runMenagerie(["export", "/app", "--dir", dir, ...login]);
   const dir = directoryWith({ foreign: "f" });
   const idle = directoryWith();

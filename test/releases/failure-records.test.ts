@@ -2,10 +2,10 @@
 import { execFile } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";
-import { cpSync, existsSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, existsSync, readdirSync, readFileSync, renameSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { afterAll, beforeAll, expect, it } from "vitest";
+import { beforeAll, expect, it } from "vitest";
 import { BackupArchive, isReadable } from "../../src/backup/backup-archive.ts";
 import { directoryStore } from "../../src/backup/locations/directory-store.ts";
 import { connect, op } from "../../src/client/index.ts";
@@ -21,11 +21,9 @@ import * as plans from "../../src/tools/apply/directory/saved-plan.ts";
 import { hostScript } from "../../src/tools/apply/script/host-script.ts";
 import { directoryWith } from "../support/cli/directories.ts";
 import { runMenagerie } from "../support/cli/run-menagerie.ts";
-import { extract } from "../support/release/extract.ts";
+import { releasedCommand, releasedModules } from "../support/release/released-code.ts";
 import { RELEASES, recordedLines } from "../support/release/releases.ts";
 import { listing, menagerie, OWNER, SETTINGS } from "../support/release/stored-data.ts";
-import { bundle } from "../support/repository/bundle.ts";
-import { temporaryDirectory } from "../support/servers/test-server.ts";
 import { inFullTier } from "../support/suites/tiers.ts";
 import { until } from "../support/until.ts";
 
@@ -38,22 +36,15 @@ const MODULES = [
   "tools/apply/directory/saved-plan",
 ];
 const DEADLINE_MS = 50_000;
-const root = temporaryDirectory("release");
+let command: string;
 let release: typeof recipes & typeof testing & typeof setAside & typeof setRetention & typeof plans;
 
 beforeAll(async () => {
-  extract(RELEASE.commit, ["src"], root);
-  writeFileSync(
-    join(root, "library.ts"),
-    MODULES.map((name) => `export * from "./src/${name}.ts";`).join("\n"),
-  );
-  await bundle([join(root, "library.ts"), join(root, "src/cli/main.ts")], root);
-  release = await import(join(root, "library.mjs"));
+  command = await releasedCommand(RELEASE.commit);
+  release = await releasedModules(RELEASE.commit, ...MODULES);
 });
-afterAll(() => rmSync(root, { recursive: true }));
 
-const released = (...args: string[]) =>
-  promisify(execFile)(process.execPath, [join(root, "main.mjs"), ...args]);
+const released = (...args: string[]) => promisify(execFile)(process.execPath, [command, ...args]);
 const fail = () => Promise.reject(new Error("out of paper"));
 const onDisk = (dataDir: string) => ({ storage: "disk", dataDir, settings: SETTINGS }) as const;
 

@@ -1,16 +1,15 @@
 // Today's recipes continue with the znodes and files of each release. During a rolling deployment, they also work
 // beside those of the last release.
 import { once } from "node:events";
-import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { inParallel } from "../../src/base/concurrency.ts";
 import * as client from "../../src/client/index.ts";
 import * as recipes from "../../src/recipes/index.ts";
 import { startTestServer } from "../../src/testing/index.ts";
-import { extract } from "../support/release/extract.ts";
+import { releasedModules } from "../support/release/released-code.ts";
 import { LAST_RELEASE, releasedSince } from "../support/release/releases.ts";
-import { bundle } from "../support/repository/bundle.ts";
 import { temporaryDirectory } from "../support/servers/test-server.ts";
 import { until } from "../support/until.ts";
 
@@ -22,14 +21,7 @@ describe.each(releasedSince("91945877"))("%s", (commit) => {
   let release: typeof today;
 
   beforeAll(async () => {
-    extract(commit, ["src"], root);
-    const entry = join(root, "library.ts");
-    writeFileSync(
-      entry,
-      'export { connect } from "./src/client/index.ts"; export * from "./src/recipes/index.ts";',
-    );
-    await bundle([entry], root);
-    release = await import(join(root, "library.mjs"));
+    release = await releasedModules(commit, "client/index", "recipes/index");
   });
   afterAll(() => rmSync(root, { recursive: true }));
 

@@ -6,24 +6,21 @@ import { startTestServer } from "../../src/testing/index.ts";
 import { startBrokenShop } from "../support/applications.ts";
 import { directoryWith } from "../support/cli/directories.ts";
 import { runMenagerie } from "../support/cli/run-menagerie.ts";
-import { extract } from "../support/release/extract.ts";
+import { releasedCommand } from "../support/release/released-code.ts";
 import { releasedSince } from "../support/release/releases.ts";
-import { bundle } from "../support/repository/bundle.ts";
 
 it.each(releasedSince("5f255831"))(
   "today's gauge file continues every series of the one from %s",
   async (commit) => {
-    const release = directoryWith();
-    extract(commit, ["src"], release);
-    await bundle([join(release, "src/cli/main.ts")], release);
+    const command = await releasedCommand(commit);
     const server = await startTestServer();
     onTestFinished(() => server.close());
     await startBrokenShop(await server.connect(), "/shop");
-    const file = join(release, "shop.prom");
+    const file = join(directoryWith(), "shop.prom");
     const args = ["apps", "/shop", "--prometheus-file", file, "--server", server.connectString];
     const series = () => readFileSync(file, "utf8").match(/^menagerie_.*\}/gm)!;
 
-    await new Promise((done) => execFile(process.execPath, [join(release, "main.mjs"), ...args], done));
+    await new Promise((done) => execFile(process.execPath, [command, ...args], done));
     const [released, releasedText] = [series(), readFileSync(file, "utf8")];
     const releasedMode = statSync(file).mode;
     await runMenagerie(args);

@@ -6,9 +6,8 @@ import { loadConfig } from "../../src/config/load.ts";
 import { SILENT_LOG, startServer } from "../../src/server/start-server.ts";
 import { runMenagerie } from "../support/cli/run-menagerie.ts";
 import { freeBasePort } from "../support/free-port.ts";
-import { extract } from "../support/release/extract.ts";
+import { releasedCommand } from "../support/release/released-code.ts";
 import { RELEASES } from "../support/release/releases.ts";
-import { bundle } from "../support/repository/bundle.ts";
 import { firstFailure } from "../support/security/secure-server.ts";
 import { temporaryDirectory } from "../support/servers/test-server.ts";
 import { until } from "../support/until.ts";
@@ -19,14 +18,13 @@ it.each(RELEASES.filter(({ hasFeatureFiles }) => hasFeatureFiles))(
   async ({ commit, hasRevocationLists }) => {
     const root = temporaryDirectory("release");
     onTestFinished(() => rmSync(root, { recursive: true }));
-    extract(commit, ["src"], root);
-    await bundle([join(root, "src/cli/main.ts")], root);
+    const command = await releasedCommand(commit);
     const directory = join(root, "ensemble");
     const offsets = [0, 1, 2, 3, 4];
     const port = await freeBasePort(offsets);
     const ports = offsets.map((offset) => port + offset).join();
     const runRelease = (...args: string[]): Buffer =>
-      execFileSync(process.execPath, [join(root, "main.mjs"), ...args, "--dir", directory]);
+      execFileSync(process.execPath, [command, ...args, "--dir", directory]);
     runRelease("init", "127.0.0.1", "--ports", ports);
     if (hasRevocationLists) for (const verb of ["client", "revoke"]) runRelease("certs", verb, "billing");
 

@@ -1,8 +1,4 @@
-// Today's calls continue with a queue from before keys and pauses. The last test has a sample of those, with fixed times.
-// `fleet-recipes.test.ts` shares a queue with the last release.
-import { rmSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
-import { afterAll, beforeAll, expect, it } from "vitest";
+import { beforeAll, expect, it } from "vitest";
 import type { connect } from "../../src/client/index.ts";
 import { WorkerQueue } from "../../src/recipes/index.ts";
 import { sweepKeys } from "../../src/recipes/queues/key-sweep.ts";
@@ -11,26 +7,15 @@ import type { Duration } from "../../src/testing/duration.ts";
 import { startTestServer } from "../../src/testing/index.ts";
 import { QUIET } from "../support/applications.ts";
 import { runMenagerie } from "../support/cli/run-menagerie.ts";
-import { extract } from "../support/release/extract.ts";
-import { bundle } from "../support/repository/bundle.ts";
-import { temporaryDirectory } from "../support/servers/test-server.ts";
+import { releasedModules } from "../support/release/released-code.ts";
 
 /** The last release without keys and pauses. */
 const COMMIT = "a4340e95f";
-const root = temporaryDirectory("release");
 let release: { connect: typeof connect; WorkerQueue: typeof WorkerQueue };
 
 beforeAll(async () => {
-  extract(COMMIT, ["src"], root);
-  const entry = join(root, "library.ts");
-  writeFileSync(
-    entry,
-    'export { connect } from "./src/client/index.ts"; export { WorkerQueue } from "./src/recipes/index.ts";',
-  );
-  await bundle([entry], root);
-  release = await import(join(root, "library.mjs"));
+  release = await releasedModules(COMMIT, "client/index", "recipes/index");
 });
-afterAll(() => rmSync(root, { recursive: true }));
 
 it("today's calls continue with a queue that it has stored", async () => {
   await using server = await startTestServer();

@@ -119,7 +119,12 @@ function runnerWithSkips(statuses: string[]): string {
 
 describe("the record of the full tier", () => {
   /** The step `b` fails until the ignored file `.cache/ready` exists. */
-  const STEPS = ["prepare p true", "suite a node suite.cjs 0", "check b test -e .cache/ready", "full check c true"];
+  const STEPS = [
+    "prepare p true",
+    "suite a node suite.cjs 0",
+    "check b test -e .cache/ready",
+    "full check c true",
+  ];
   const makeReady = (runner: string): void => {
     mkdirSync(beside(runner, ".cache"), { recursive: true });
     writeFileSync(beside(runner, ".cache/ready"), "");
@@ -127,7 +132,10 @@ describe("the record of the full tier", () => {
 
   test("lets a run continue with what has not passed, after its preparations, and keeps the failure's log", () => {
     const runner = runnerWith(...STEPS);
-    expect(run(runner, "--full")).toMatchObject({ started: ["p", "a", "b", "c"], last: "4 passed, 1 failed" });
+    expect(run(runner, "--full")).toMatchObject({
+      started: ["p", "a", "b", "c"],
+      last: "4 passed, 1 failed",
+    });
     makeReady(runner);
 
     const second = run(runner, "--full");
@@ -193,7 +201,10 @@ describe("the record of the full tier", () => {
     expect(run(runner, "--full", "a", "skips").status).toBe(0);
     expect(run(runner, "--full", "b").status).toBe(0);
 
-    expect(run(runner, "--status")).toMatchObject({ status: 1, stdout: expect.stringContaining("never runs") });
+    expect(run(runner, "--status")).toMatchObject({
+      status: 1,
+      stdout: expect.stringContaining("never runs"),
+    });
   });
 
   test("points out a step that took over 20 minutes", () => {

@@ -21,13 +21,16 @@ function stepsOf(...options: string[]) {
 
 const [CI, FULL] = [stepsOf(), stepsOf("--full")];
 
-test.each(Object.keys(SUITES) as SuiteName[])("the suite %s is a step of each tier that has its files", (name) => {
-  const runsSuite = ({ kind, command }: (typeof CI)[number]): boolean =>
-    kind === "suite" && new RegExp(`(test:|--project |--mode )${name}\\b`).test(command);
+test.each(Object.keys(SUITES) as SuiteName[])(
+  "the suite %s is a step of each tier that has its files",
+  (name) => {
+    const runsSuite = ({ kind, command }: (typeof CI)[number]): boolean =>
+      kind === "suite" && new RegExp(`(test:|--project |--mode )${name}\\b`).test(command);
 
-  expect(FULL.some(runsSuite)).toBe(true);
-  expect(CI.some(runsSuite)).toBe(allFilesOf(name).some((file) => tierOf(file) !== "full"));
-});
+    expect(FULL.some(runsSuite)).toBe(true);
+    expect(CI.some(runsSuite)).toBe(allFilesOf(name).some((file) => tierOf(file) !== "full"));
+  },
+);
 
 test("every drill is in exactly one step of the full tier", async () => {
   const selections = FULL.filter(({ command }) => command.startsWith("node scripts/prove.mjs drills "));
