@@ -44,14 +44,16 @@ export function buildMembership<Line extends MemberLine>(
   const groups: Group[] = [];
   const weights: Weight[] = [];
   const keys = new Map<string, string>();
-  if (lines.length > LINES_MAX)
+  if (lines.length > LINES_MAX) {
     reject(
       lines[LINES_MAX]!,
       new MembershipError(
         `an ensemble may have at most ${LINES_MAX} lines for its servers, groups and weights`,
       ),
     );
-  for (const line of lines.slice(0, LINES_MAX)) {
+    return { version, servers, hierarchy: null };
+  }
+  for (const line of lines) {
     try {
       const id = parseId(line.key.slice(line.key.indexOf(".") + 1));
       rejectDuplicate(keys, line.key, id);

@@ -14,3 +14,10 @@ test("more than 1,000 servers are rejected", () => {
   const lines = Array.from({ length: 1001 }, (_, at) => [`server.${at + 1}`, `zk${at}:2888:3888`]);
   expect(() => configFromEntries({ ...BASE, ...Object.fromEntries(lines) })).toThrow("at most 1000 lines");
 });
+
+test("too many server lines are refused before any of them is examined", () => {
+  const lines = Array.from({ length: 3000 }, (_, at) => [`server.${at + 1}`, "malformed"]);
+  expect(() => configFromEntries({ ...BASE, ...Object.fromEntries(lines) })).toThrow(
+    expect.objectContaining({ problems: [expect.objectContaining({ key: "server.1001" })] }),
+  );
+});
