@@ -43,11 +43,6 @@ export function ignoredSettings(
   flags: readonly string[],
 ): string[] {
   const found = flags.flatMap((flag) => flagFileOf(flag) ?? []).map(unreadable);
-  // The shell does not take typographic quotes for quotes, and has no message if they enclose a single word.
-  if (flags.some((flag) => /^[“”‘’„«＂]/.test(flag)))
-    found.push(
-      "A JVM flag begins with a typographic quote, so it is not applied. Use straight quotes in java.env.",
-    );
   const onUnreadable = (file: string): void => void found.push(unreadable(file));
   for (const { place, lost } of ignoredVariables(configFile, variables, flags, onUnreadable))
     found.push(`${place} is not applied, so the server runs without ${lost.join(" ")}. ${MOVE_ADVICE}.`);

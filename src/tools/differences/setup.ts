@@ -2,6 +2,7 @@ import type { Config, ConfigNotice, TlsStoresConfig } from "../../config/config.
 import { ConfigError, type ConfigProblem } from "../../config/config-error.ts";
 import type { Variables } from "../../config/environment/assignments.ts";
 import type { LoginSection } from "../../config/login-section.ts";
+import { checkFlags } from "../../config/mistyped-flags.ts";
 import { OptionReader } from "../../config/option-reader.ts";
 import { isAnyAddress } from "../../config/resolve/resolve-client-ports.ts";
 import { resolveConfig } from "../../config/resolve/resolve-config.ts";
@@ -56,7 +57,8 @@ export function setupOf(
   tokens: readonly string[] = [],
   readFile: ReadFile = () => undefined,
 ): Setup {
-  const flags = parseJvmFlags(tokens);
+  const { words, problems } = checkFlags(tokens);
+  const flags = parseJvmFlags(words);
   const reader = new OptionReader(settings, flags.properties);
   for (const option of allOptions()) reader.read(option);
   const values = new Map([
@@ -76,7 +78,7 @@ export function setupOf(
     values,
     invalidValues: reader.problems,
     notices: reader.notices,
-    loadErrors,
+    loadErrors: [...problems, ...loadErrors],
     memberHosts: hosts.filter((host) => !isAnyAddress(host)),
     variables: {},
     ignored: [],
