@@ -34,6 +34,7 @@ export type NoticeCode =
   | "path-relative"
   | "path-misread"
   | "auth-provider-unknown"
+  | "login-not-required"
   | "sasl-other-realm"
   | "sasl-without-users";
 

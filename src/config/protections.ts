@@ -4,7 +4,7 @@ import type { Config } from "./config.ts";
 import { withoutHidden } from "./config-error.ts";
 import { nearestKey } from "./known-keys.ts";
 import type { Option } from "./option.ts";
-import type { OptionReader } from "./option-reader.ts";
+import { isEnsembleKey, type OptionReader } from "./option-reader.ts";
 import { allOptions, schema } from "./schema.ts";
 import type { FileSettings, Setting } from "./settings.ts";
 
@@ -24,6 +24,8 @@ const SUBJECT = /^(?!.*\s#)[\w.]+=(?:\\.|[^\\,])+(?:,[\w.]+=(?:\\.|[^\\,])+)*$/;
 
 /** Such a class replaces the stores, and with them the decision who is trusted. */
 const TLS_SUPPLIERS = ["ssl.context.supplier.class", "ssl.quorum.context.supplier.class"];
+
+const IDLE_SCHEME_KEY = "requireClientAuthScheme";
 
 /** Whether a server could be more open than intended if this option were lost. */
 function isProtection({ key, effect }: Option<unknown>): boolean {
@@ -49,7 +51,8 @@ export function rejectLostProtections(
   const flags = [...properties]
     .filter(([name]) => !options.some((option) => option.properties.includes(name)))
     .map(([key, value]): Setting => ({ key, value, origin: { kind: "flag" } }));
-  for (const setting of [...[...file.values()].filter(({ key }) => !reader.usedKeys.has(key)), ...flags]) {
+  const unknown = [...file.values()].filter(({ key }) => !reader.usedKeys.has(key) && !isEnsembleKey(key));
+  for (const setting of [...unknown, ...flags]) {
     const meant = nearestKey(withoutHidden(setting.key));
     if (meant === undefined || setting.value === "") continue;
     const option = protections.find(({ key, aliases }) => [key, ...aliases].includes(meant));
@@ -80,13 +83,15 @@ export function rejectIdleDemands(config: Config, reader: OptionReader): void {
   };
   // An operator who has written a switch as `false` has prepared the protection, and left it off on purpose.
   const isUnset = (toggle: Option<unknown>): boolean => reader.find(toggle) === undefined;
+  const isOff = (toggle: Option<unknown>): boolean => /^false$/i.test(reader.find(toggle)?.value ?? "");
   // With `admin.portUnification`, the operator has asked for plain HTTP beside the certificate logins.
   const asksForHttps = admin.forcesHttps || admin.isPortUnified;
-  if (admin.isEnabled && admin.needsClientAuth && !asksForHttps)
+  if (admin.isEnabled && admin.needsClientAuth && !asksForHttps && !isOff(schema.admin.forcesHttps))
     reject(schema.admin.needsClientAuth, "admin.forceHttps=true");
   if (metrics.provider === "prometheus" && metrics.needsClientAuth && metrics.httpsPort === null)
     reject(schema.metrics.needsClientAuth, "metricsProvider.httpsPort");
-  if (tls.client.clientAuth === "need" && clients.securePort === null && !clients.isPortUnified)
+  const hasClientTls = clients.securePort !== null || clients.isPortUnified;
+  if (tls.client.clientAuth === "need" && !hasClientTls && !isOff(schema.clients.isPortUnified))
     reject(schema.clientTls.clientAuth, "secureClientPort");
   if (auth.requiredSchemes.length === 0 && isUnset(schema.authSwitches.enforced))
     reject(
@@ -98,6 +103,28 @@ export function rejectIdleDemands(config: Config, reader: OptionReader): void {
   const hasOtherUse = ensemble.isPortUnified || (asksForHttps && admin.tlsStores !== "client");
   if (ensemble.isDistributed && isUnset(schema.ensemble.hasTls) && !hasOtherUse)
     reject(schema.quorumTls.trustStoreLocation, "sslQuorum=true", "write sslQuorum=false");
+}
+
+/**
+ * Many guides and installers for Kafka write `requireClientAuthScheme=sasl`, which no release of Apache reads. Their
+ * clients may never have logged in, so neither a refusal nor obeying the key would keep them working.
+ */
+export function warnOfIdleScheme(
+  { auth }: Config,
+  file: FileSettings,
+  properties: ReadonlyMap<string, string>,
+  reader: OptionReader,
+): void {
+  const isAsked = [IDLE_SCHEME_KEY, `zookeeper.${IDLE_SCHEME_KEY}`].some(
+    (key) => file.get(key)?.value || properties.get(key),
+  );
+  if (!isAsked || auth.requiredSchemes.length > 0) return;
+  reader.usedKeys.add(IDLE_SCHEME_KEY);
+  reader.warn(
+    IDLE_SCHEME_KEY,
+    `${IDLE_SCHEME_KEY} has no effect, as in Apache, so the client port is open to clients without a SASL login. To require one, write sessionRequireClientSASLAuth=true`,
+    "login-not-required",
+  );
 }
 
 function rejectMalformed(option: Option<unknown>, reader: OptionReader): void {

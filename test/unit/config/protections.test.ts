@@ -96,3 +96,30 @@ test.each([
   const { code, err } = await runMenagerie(["check", fileWith(lines, `ssl.keyStore.location=${store}`)]);
   expect([code !== 0, err.includes("set ssl.trustStore.location")]).toEqual([isRefused, isRefused]);
 });
+
+const SASL = "authProvider.1=org.apache.zookeeper.server.auth.SASLAuthenticationProvider";
+
+test.each([
+  [["requireClientAuthScheme=sasl"], [], true],
+  [["zookeeper.requireClientAuthScheme=sasl"], [], true],
+  [[], ["-Dzookeeper.requireClientAuthScheme=sasl"], true],
+  [[], ["-DrequireClientAuthScheme=sasl"], true],
+  [["requireClientAuthScheme=sasl", "sessionRequireClientSASLAuth=false"], [], true],
+  [["requireClientAuthScheme=sasl", "sessionRequireClientSASLAuth=true"], [], false],
+  [["requireClientAuthScheme=sasl", "enforce.auth.enabled=true", "enforce.auth.schemes=sasl"], [], false],
+  [["requireClientAuthScheme="], [], false],
+])("with %j and %j, the server starts and warns of an open port: %s", (lines, flags, warns) => {
+  const { notices } = loadConfig(fileWith(SASL, ...lines), flags);
+  const warnings = notices.filter(({ message }) =>
+    /is open.*sessionRequireClientSASLAuth=true/.test(message),
+  );
+  expect(warnings.map(({ level }) => level)).toEqual(warns ? ["warn"] : []);
+});
+
+test.each([
+  ["ssl.clientAuth=NEED", "client.portUnification"],
+  ["admin.enableServer=true\nadmin.needClientAuth=true", "admin.forceHttps"],
+])("%j starts if %s is false, but not if it is empty", (demand, toggle) => {
+  expect(() => loadConfig(fileWith(demand, `${toggle}=false`))).not.toThrow();
+  expect(() => loadConfig(fileWith(demand, `${toggle}=`))).toThrow("leaves the port open");
+});

@@ -166,6 +166,13 @@ const NOTICES: readonly Explanation[] = [
     fix: "Name the JAAS file in SERVER_JVMFLAGS, for the doctor too, or set sasl.passwordFile.",
   },
   {
+    id: "login-not-required",
+    level: "warning",
+    when: "requireClientAuthScheme is set, but no option that requires a login.",
+    meaning: "No release of ZooKeeper reads that key, so clients without a login are admitted.",
+    fix: "Give every client a login, and then set sessionRequireClientSASLAuth=true.",
+  },
+  {
     id: "value-not-applied",
     level: "warning",
     when: "The server would correct a value or leave it without effect.",

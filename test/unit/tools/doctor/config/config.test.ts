@@ -126,6 +126,7 @@ const FAULTS: Record<string, Entries | ((fixture: ConfigFixture) => Entries | un
   "path-misread": { dataLogDir: "$HOME/logs" },
   "auth-provider-unknown": { "authProvider.1": "com.example.LdapProvider" },
   "sasl-without-users": { "authProvider.1": "org.apache.zookeeper.server.auth.SASLAuthenticationProvider" },
+  "login-not-required": { requireClientAuthScheme: "sasl" },
   "value-not-applied": { "autopurge.snapRetainCount": 1 },
   "config-encoding": (fixture) => void (fixture.encode = (text) => `\ufeff${text}`),
   "data-in-tmp": { dataLogDir: "/tmp/menagerie-doctor-never-made" },
