@@ -1,10 +1,12 @@
 import { PROGRAM } from "./definitions/index.ts";
 import { runCommandLine } from "./frame/run-command-line.ts";
 import { processOutput } from "./print/output.ts";
+import { ignoreDebugSignal } from "./process/debug-signal.ts";
 import { endOnSignalsAsProcessOne, stopSignals } from "./process/end-on-signal.ts";
 import { guardMemory } from "./process/memory-guard.ts";
 import { statStream } from "./process/stat-stream.ts";
 
+ignoreDebugSignal();
 endOnSignalsAsProcessOne();
 guardMemory(process.argv.slice(2));
 // Any command can run for long, so all of them respect nohup.

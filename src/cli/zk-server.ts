@@ -1,4 +1,5 @@
 import { processOutput } from "./print/output.ts";
+import { ignoreDebugSignal } from "./process/debug-signal.ts";
 import { endOnSignalsAsProcessOne } from "./process/end-on-signal.ts";
 
 /**
@@ -16,5 +17,6 @@ async function main(args: readonly string[]): Promise<number> {
   return callZkServer(args, process.env, processOutput);
 }
 
+ignoreDebugSignal();
 endOnSignalsAsProcessOne();
 process.exit(await main(process.argv.slice(2)));

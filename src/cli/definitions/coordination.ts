@@ -13,7 +13,7 @@ const DETAILS =
   "If the connection stays broken, no write is confirmed in time, or the znode is deleted, your command is stopped, and the exit code is 76. " +
   "SIGINT, SIGTERM and SIGQUIT are forwarded to it and to the processes that it has started, and the lock passes on when all have ended. " +
   "The lock also waits for the background jobs of a command that exits by itself. If your command starts a service, pass --wait-for command. " +
-  "SIGHUP and SIGUSR2 are forwarded to the command's process group, and Ctrl-Z is ignored. " +
+  "SIGHUP, SIGUSR1 and SIGUSR2 are forwarded to the command's process group, and Ctrl-Z is ignored. " +
   "If no standard stream is a terminal, as under nohup, SIGHUP is ignored, unless MENAGERIE_SIGHUP=stop is set or this is the main process of a container or a systemd unit. On macOS, only the outputs count. " +
   "On Linux without a controlling terminal, as under a supervisor, it is also forwarded to a command that handles it. " +
   "Your command inherits the standard streams but has no controlling terminal, so sudo and ssh cannot prompt for a password.";

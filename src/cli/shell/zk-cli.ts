@@ -1,4 +1,5 @@
 import { CliError } from "../frame/cli-error.ts";
+import { ignoreDebugSignal } from "../process/debug-signal.ts";
 import { endOnSignalsAsProcessOne } from "../process/end-on-signal.ts";
 import { guardMemory } from "../process/memory-guard.ts";
 import { shellCommand } from "./menagerie-cli.ts";
@@ -20,6 +21,7 @@ async function main(args: readonly string[]): Promise<number> {
   }
 }
 
+ignoreDebugSignal();
 endOnSignalsAsProcessOne();
 guardMemory(["cli"]);
 void main(process.argv.slice(2)).then((code) => process.exit(code));

@@ -49,6 +49,8 @@ export function runHelper(): void {
   const contexts = new Map<number, Promise<GssInitiator>>();
   let directory: string | undefined;
   process.title = "menagerie-kerberos";
+  // A service manager signals all processes of a unit. Without a listener, Node.js would open its debugger.
+  process.on("SIGUSR1", () => {});
 
   // The caller decides on the server's host name, so the library must not rewrite it by DNS.
   try {

@@ -18,6 +18,9 @@ import { Reconciler } from "./reconciler.mjs";
 const PORT = 8080;
 const POLL_MS = 1000;
 
+// Without a listener, Node.js would open its debugger.
+process.on("SIGUSR1", () => {});
+
 const reconciler = new Reconciler(JSON.parse(process.env.CONTROLLER_SETTINGS));
 /** @type {string | undefined} */
 let progress = "Starting.";

@@ -64,6 +64,9 @@ export async function runHolding(
   for (const signal of signals) process.on(signal, onSignal);
   const reload = (): void => void (command?.handlesHangup && command.signal("SIGHUP"));
   if (!signals.includes("SIGHUP") && !hasControllingTerminal()) process.on("SIGHUP", reload);
+  // SIGUSR1 asks a daemon to reopen its logs. That must not end a standby whose command has not started.
+  const reopenLogs = (): void => command?.signal("SIGUSR1");
+  process.on("SIGUSR1", reopenLogs);
   // Ctrl-Z would suspend only this process, and the command would outlive the session.
   const ignore = (): void => {};
   process.on("SIGTSTP", ignore);
@@ -111,6 +114,7 @@ export async function runHolding(
   } finally {
     for (const signal of signals) process.removeListener(signal, onSignal);
     process.removeListener("SIGHUP", reload);
+    process.removeListener("SIGUSR1", reopenLogs);
     process.removeListener("SIGTSTP", ignore);
   }
 }

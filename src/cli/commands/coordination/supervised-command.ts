@@ -25,7 +25,7 @@ const SLOW_POLL_MS = 200;
 /** The signals that ask the command to end. Others, such as SIGHUP, may ask it to reload. */
 const ENDING_SIGNALS: readonly NodeJS.Signals[] = ["SIGTERM", "SIGINT", "SIGQUIT", "SIGKILL"];
 
-/** The signals that are passed on to the command. Node.js keeps SIGUSR1 for its debugger. */
+/** The signals that are passed on to the command, and that end this process while there is none. */
 export function forwardedSignals(variables: Variables): NodeJS.Signals[] {
   if (IS_WINDOWS) return stopSignals(variables);
   // To the main process of a container or a systemd unit, SIGHUP is a request to reload.

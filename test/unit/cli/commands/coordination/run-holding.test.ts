@@ -79,6 +79,12 @@ test("a leader without a command announces itself, and leads until a signal", as
   expect(await result).toBe(0);
 });
 
+test("SIGUSR1 does not end a leader without a command", async () => {
+  const { result } = await start({}, []);
+  expect(process.emit("SIGUSR1", "SIGUSR1")).toBe(true);
+  expect(await hasSettled(result)).toBe(false);
+});
+
 test.each([true, false])("a leader without a command reports its loss (at once: %s)", async (isEarly) => {
   const loss = new AbortController();
   if (isEarly) loss.abort({ reason: "expired" });
