@@ -16,6 +16,7 @@ import { HostUpdates, type UpdatePorts } from "./host-updates.ts";
 import { chooseOrigin, type OriginRequest, requireValidSkips } from "./origin.ts";
 import { publishChange } from "./publish-change.ts";
 import { type EditChoice, reviewCommit, reviewEdits, reviewHosts, reviewUnseen } from "./review.ts";
+import { requireSharedBackups } from "./shared-backups.ts";
 
 /** What the operator has asked for. */
 export interface ApplyRequest extends OriginRequest {
@@ -114,6 +115,7 @@ export class ApplyRun {
     prepareCertificates(deployment, print);
     const hasEdits = reviewEdits(deployment, edits, print);
     const hasWork = await reviewHosts(deployment, print);
+    await requireSharedBackups(deployment);
     if (isChangingOver(deployment) && deployment.mayRetire(deployment.clientCa)) {
       print("Applications that still have the files of the old CA will be rejected.");
       for (const line of await clientsOfPreviousCa(deployment)) print(`  ${line}`);

@@ -48,6 +48,9 @@ export interface DeploymentOptions {
 /** A step of the host script that takes the new files. */
 export type FileStep = "check" | "certificates" | "install";
 
+/** A step that finds out whether the hosts share the location of their backups. */
+export type ProbeStep = "write-probe" | "find-probe" | "remove-probe";
+
 /** Enough for an election that is under way. */
 const READ_ATTEMPTS = 4;
 const READ_PAUSE_MS = 1000;
@@ -244,9 +247,10 @@ export class Deployment {
 
   run(
     host: PlannedServer,
-    step: "show" | "lock" | "version" | "serves" | "commit" | "revert",
+    step: "show" | "lock" | "version" | "serves" | "commit" | "revert" | ProbeStep,
+    ...options: string[]
   ): Promise<string[]> {
-    return this.#runScript(host, this.files.of(host, []), [step]);
+    return this.#runScript(host, this.files.of(host, []), [step, ...options]);
   }
 
   async send(

@@ -27,6 +27,9 @@ test("apply installs three hosts over ssh, stops at mistakes, and rebuilds a dea
     return text;
   };
   expect(await stoppedBy("maxSessionTimeout=2min")).toMatch(/2min.*No host was changed/s);
+  expect(await stoppedBy("backup.to=/var/backups/zookeeper")).toMatch(
+    /zk2 does not see.*No host was changed/s,
+  );
   expect(await site.starts(HOSTS)).toEqual([1, 1, 1]);
   // No check can tell that the server may not open this port.
   expect(await stoppedBy("clientPort=22")).toContain("has its old files again");

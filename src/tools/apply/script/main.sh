@@ -30,10 +30,11 @@ for option; do
     --restart) must_restart=true ;;
     --session=*) session=${option#*=} ;;
     --run=*) run=${option#*=} ;;
+    --probe=*) probe_id=${option#*=} ;;
   esac
 done
 [ $# -gt 0 ] || set -- all
-case $1 in show | serves | version | check) ;; *) take_lock ;; esac
+case $1 in show | serves | version | check | *-probe) ;; *) take_lock ;; esac
 case $1 in
   lock) print_change ;;
   record) record_change ;;
@@ -44,6 +45,7 @@ case $1 in
     check
     [ "$origin" != backup ] || restore "$stage/zoo.cfg" --data-dir "$stage/.restored" --dry-run
     if needs_restart; then echo "fact: restart"; fi ;;
+  write-probe | find-probe | remove-probe) probe_share "$1" "$probe_id" ;;
   certificates) check; install_certificates ;;
   install) check; install_all; restart ;;
   commit) commit ;;

@@ -80,7 +80,27 @@ backup_problem() {
   fi
 }
 # Such as a new mount point. Any other directory keeps its owner, because other hosts or programs may be using it.
-is_unused() { [ "$(briefly stat -c %u "$1")" = 0 ] && ! briefly ls -A "$1" 2>&1 | grep -qvx lost+found; }
+is_unused() { [ "$(briefly stat -c %u "$1")" = 0 ] && ! briefly ls -A "$1" 2>&1 | grep -qvxE 'lost[+]found|[.]probe-.*'; }
+# A file server may admit only one of the two.
+as_server_or_root() { briefly_as_server "$@" || briefly "$@"; }
+# Takes a step and the id of a probe file, which one host writes and the others look for. It reports nothing of a share
+# that is down. The location may not exist yet, so the file lies in the nearest directory, and is named for the rest.
+probe_share() {
+  if is_unmounted "$backups"; then return; fi
+  parent=$backups rest=
+  until answer=$(as_server_or_root ls -d "$parent/." 2>&1); do
+    case $answer in
+      *"No such file"* | *"Not a directory"*) rest=$(basename "$parent")/$rest parent=$(dirname "$parent") ;;
+      *) return 0 ;;
+    esac
+  done
+  file=$parent/.probe-$2-$(echo "$rest" | cksum | cut -d ' ' -f 1)
+  case $1 in
+    write-probe) if (umask 022 && as_server_or_root touch "$file" 2>/dev/null); then echo "probe: written"; fi ;;
+    find-probe) answer=$(as_server_or_root ls -d "$file" 2>&1) || case $answer in *"No such file"*) echo "probe: missing" ;; esac ;;
+    remove-probe) as_server_or_root rm -f "$file" 2>/dev/null || true ;;
+  esac
+}
 prepare_backups() {
   case $backups in /*) ;; *) return ;; esac
   # shellcheck disable=SC2016 # The inner shell expands it.

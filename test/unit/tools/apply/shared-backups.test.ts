@@ -1,0 +1,68 @@
+import { mkdirSync, readdirSync, rmSync, symlinkSync } from "node:fs";
+import { describe, expect, test } from "vitest";
+import { fakeHosts } from "../../../support/cli/fake-hosts.ts";
+import { scriptHost } from "../../../support/cli/script-host.ts";
+
+test("apply changes nothing if a host does not see the probe of another", async () => {
+  const { hosts, apply, steps } = await fakeHosts();
+  // The first host's share is down, which is only a warning.
+  hosts[1].output["write-probe"] = ["probe: written"];
+  hosts[2].output["find-probe"] = ["probe: missing"];
+  expect(await apply()).toMatchObject({
+    code: 1,
+    err: expect.stringContaining(
+      "zk3.invalid does not see what zk2.invalid writes to /var/backups/zookeeper",
+    ),
+  });
+  expect(steps).toEqual([]);
+  hosts[2].output["find-probe"] = [];
+  expect((await apply()).code).toBe(0);
+});
+
+test.each(["backup.to=s3://bucket/zk", "backup.to=", "backup.interval=0"])(
+  "with %s, the hosts need no shared directory",
+  async (line) => {
+    const { hosts, apply, write } = await fakeHosts();
+    write("zoo.cfg", `${line}\n`);
+    for (const { output } of hosts)
+      Object.assign(output, { "write-probe": ["probe: written"], "find-probe": ["probe: missing"] });
+    expect((await apply()).code).toBe(0);
+  },
+);
+
+describe.skipIf(process.platform === "win32")("the host script", () => {
+  test.each([
+    ["a share", true, "", "", []],
+    ["a directory on a share that does not exist yet", true, "/a/b", "/a/b", []],
+    ["two directories on a share", true, "/a", "/b", ["probe: missing"]],
+    ["a directory of each host", false, "", "", ["probe: missing"]],
+    ["a directory of each host that does not exist yet", false, "/a", "/a", ["probe: missing"]],
+  ])("probes %s, and leaves nothing behind", async (_, isShared, first, second, expected) => {
+    const [writer, reader] = [scriptHost(), scriptHost()];
+    if (isShared) {
+      rmSync(`${reader.root}/backups`, { recursive: true });
+      symlinkSync(`${writer.root}/backups`, `${reader.root}/backups`);
+    }
+    const stepOn = ({ connect, root }: typeof writer, below: string) => {
+      const { step } = connect();
+      return async (name: string) =>
+        (await step(name, { "zoo.cfg": `backup.to=${root}/backups${below}\n` }, "--probe=1f")).filter(
+          (line) => line.startsWith("probe: "),
+        );
+    };
+    const onWriter = stepOn(writer, first);
+    expect(await onWriter("write-probe")).toEqual(["probe: written"]);
+    expect(await stepOn(reader, second)("find-probe")).toEqual(expected);
+    await onWriter("remove-probe");
+    expect(readdirSync(`${writer.root}/backups`)).toEqual([]);
+  });
+
+  test("judges no share that is listed but not mounted", async () => {
+    const { connect, root, write } = scriptHost();
+    mkdirSync(`${root}/backups/zk`);
+    write("bin/findmnt", `#!/bin/sh\n[ "$1" != --fstab ] || echo ${root}/backups\n`);
+    const { step } = connect();
+    for (const name of ["write-probe", "find-probe"])
+      expect((await step(name, {}, "--probe=1f")).join()).not.toContain("probe: ");
+  });
+});
