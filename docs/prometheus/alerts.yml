@@ -161,6 +161,15 @@ groups:
           condition: trust-differs
           summary: The servers of {{ $labels.job }} have loaded different contents for {{ $labels.key }}
           description: One server admits a certificate that another rejects, so a revoked client may still connect. If a change of certificates is in progress, let it finish. Otherwise give all members the same files, for example with menagerie apply, and restart a member that does not reload them.
+      - alert: MenagerieBackupsNotShared
+        expr: max by (job) (backup_newest_series >= 0) != min by (job) (backup_newest_series >= 0)
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          condition: backups-not-shared
+          summary: The servers of {{ $labels.job }} do not share the location of their backups
+          description: Each host has only the backups that it took as the leader, so a restore can return old data. Mount one share at backup.to on all voters, or use S3. Until then, compare menagerie backup list on all hosts before a restore.
       - alert: MenagerieClocksDiffer
         expr: max by (job) (menagerie_clock_seconds - timestamp(menagerie_clock_seconds) - on (job, instance) scrape_duration_seconds) - min by (job) (menagerie_clock_seconds - timestamp(menagerie_clock_seconds)) > 5
         for: 5m

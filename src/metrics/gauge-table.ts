@@ -199,6 +199,10 @@ export const BACKUP_GAUGES = {
     fedBy: "host",
     help: "whole intervals by which the scheduled backup is late (requires backup.to)",
   },
+  backup_newest_series: {
+    fedBy: "host",
+    help: "id of the newest series that a voter sees in a backup directory or file, 0 if there is none, or -1 if it cannot be compared now (requires backup.to)",
+  },
   backup_recent_holes: {
     fedBy: "host",
     help: "holes that have arisen in the backups in the last 24 hours, other than by a restore (requires backup.to)",

@@ -103,6 +103,29 @@ export const COMPARISON_CHECKS: readonly Check<Servers>[] = [
       ),
   },
   {
+    id: "backups-not-shared",
+    level: "warning",
+    when: "Two voters see different backups in the directory or file of backup.to.",
+    meaning: "Each host has only the backups that it took as the leader, so a restore can return old data.",
+    fix:
+      "Mount one share at backup.to on all voters, or use S3. Until then, compare menagerie backup list on all hosts " +
+      "before a restore.",
+    title: "The servers do not share their backups",
+    alerts: [
+      {
+        name: "BackupsNotShared",
+        expr: "max by (job) (backup_newest_series >= 0) != min by (job) (backup_newest_series >= 0)",
+        for: "15m",
+        summary: "The servers of {{ $labels.job }} do not share the location of their backups",
+      },
+    ],
+    find: (servers) =>
+      differences(servers, ({ numbers: { backup_newest_series: id = -1 } }) => {
+        if (id < 0) return undefined;
+        return id === 0 ? "no backups" : `the newest series ${id.toString(16).padStart(8, "0")}`;
+      }),
+  },
+  {
     id: "clocks-differ",
     level: "warning",
     when: `The clocks of two Menagerie servers differ by over ${CLOCK_OFFSET_MS_MAX / 1000} s, apart from the network's delay.`,

@@ -129,6 +129,7 @@ describe("an ensemble of Apache 3.8, 3.9 and 3.10 under writes", () => {
       "abandoned_handshake",
       "backup_failures",
       "backup_missed_intervals",
+      "backup_newest_series",
       "backup_recent_holes",
       "client_limit_delays",
       "container_backlog",

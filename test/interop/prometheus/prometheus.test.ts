@@ -391,6 +391,7 @@ it("alerts fire for members that differ, in the edited metrics of a real ensembl
         /^menagerie_shared_setting\{/m,
         `$&group="trust",key="ssl.crl",value="${at}"} 1\n$&`,
       ]),
+      BackupsNotShared: [0, 1].map((at) => [at, /$/, `backup_newest_series ${at}\n`]),
       VoterUnverified: [[1, /$/, 'unverified_voter{key="3"} 1\n']],
       FeaturesDiffer: [[0, 'key="jute.maxbuffer",value="', "$&1"]],
       RulesNotEnforced: [

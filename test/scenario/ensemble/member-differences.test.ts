@@ -1,4 +1,4 @@
-// What the tools say about members whose clocks, CAs or revocation lists differ.
+// What the tools say about members whose clocks, backups, CAs or revocation lists differ.
 import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
@@ -12,12 +12,13 @@ import { SteppedClock, WRONG_CLOCKS } from "../../support/wrong-clocks.ts";
 
 const WAIT = { timeout: 30_000, interval: 200 };
 
-async function create() {
+async function create(entries: Record<string, string> = {}) {
   const ensemble = await InProcessEnsemble.create(3, {
     "admin.enableServer": "true",
     "admin.serverPort": "0",
     "admin.serverAddress": "127.0.0.1",
     "4lw.commands.whitelist": "srvr",
+    ...entries,
   });
   onTestFinished(() => ensemble.end());
   return ensemble;
@@ -48,6 +49,31 @@ async function problems(
     (await dashboard.overview(true)).findings.find((each) => each.id === id)?.parts?.details ?? "",
   ];
 }
+
+describe("backups", () => {
+  it.each([true, false])("a member with a location of its own is reported (shared: %s)", async (isShared) => {
+    const root = temporaryDirectory("backups");
+    onTestFinished(() => rmSync(root, { recursive: true, force: true }));
+    const entries = { "backup.to": join(root, "share"), "backup.interval": "1s" };
+    const ensemble = await create({ ...entries, "4lw.commands.whitelist": "srvr,mntr" });
+    await ensemble.start(1, 2);
+    await ensemble.untilServing();
+    if (!isShared) entries["backup.to"] = join(root, "own");
+    await ensemble.startWith(3, {}, entries);
+    const seriesOf = async (sid: number): Promise<number> => {
+      const member = memberAt(
+        { host: "127.0.0.1", port: ensemble.member(sid).clientPort, adminUrl: undefined },
+        {},
+      );
+      return Number(/backup_newest_series\t(.*)/.exec(await member.word("mntr"))?.[1]);
+    };
+    await expect
+      .poll(async () => (await Promise.all(ensemble.ids.map(seriesOf))).map(Math.sign), WAIT)
+      .toEqual([1, 1, isShared ? 1 : 0]);
+    const text = isShared ? "" : expect.stringMatching(/has the newest series \w{8}\. zk3 has no backups\.$/);
+    await expect.poll(() => problems(ensemble, "backups-not-shared"), WAIT).toEqual([text, text]);
+  });
+});
 
 describe("clocks", () => {
   it.each(WRONG_CLOCKS)(

@@ -307,13 +307,16 @@ export function edited(
 const IN_29_DAYS = Date.now() / 1000 + 29 * 86_400;
 
 /** Adds gauges that the healthy ensemble lacks. */
-function withGauges(gauges: Record<string, number>): () => Promise<Examination> {
-  const lines = Object.entries(gauges).map(([name, value]) => `zk_${name}\t${value}\n`);
+function withGauges(gauges: Record<string, number | number[]>): () => Promise<Examination> {
+  const linesOf = (index: number): string[] =>
+    Object.entries(gauges).map(
+      ([name, value]) => `zk_${name}\t${Array.isArray(value) ? value[index] : value}\n`,
+    );
   return () =>
     examine(
-      running(healthy).map((member) => ({
+      running(healthy).map((member, index) => ({
         ...member,
-        word: async (word) => (await member.word(word)) + (word === "mntr" ? lines.join("") : ""),
+        word: async (word) => (await member.word(word)) + (word === "mntr" ? linesOf(index).join("") : ""),
       })),
     );
 }
@@ -442,6 +445,7 @@ const EDITED: Faults = {
   "revocation-list-expiring": withGauges({ revocation_list_expiry_time: IN_29_DAYS }),
   "client-certificate-expiring": withGauges({ client_certificate_expiry_time: IN_29_DAYS }),
   "backup-failing": withGauges({ backup_failures: 1 }),
+  "backups-not-shared": withGauges({ backup_newest_series: [7, 0, -1] }),
   "backup-hole": withGauges({ backup_recent_holes: 1 }),
   "backup-overdue": withGauges({ backup_missed_intervals: 2 }),
   "quota-nearly-used": withGauges({
