@@ -37,6 +37,8 @@ review() { local kind=review && check "$@"; }
 
 suite() {
   local kind=suite part name shard=()
+  # The tests start the same programs thousands of times, and this spares each start the compilation.
+  local -x NODE_COMPILE_CACHE=$PWD/.cache/compiled
   for ((part = 1; part <= count; part++)); do
     name=$1
     if ((count > 1)); then name+=-$part shard=("--shard=$part/$count"); fi
