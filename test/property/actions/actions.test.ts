@@ -30,8 +30,9 @@ import {
 } from "../../support/clients/action-model.ts";
 import { NEVER_ABORTED } from "../../support/clients/action-world.ts";
 import { startWithDashboard } from "../../support/dashboard/in-process.ts";
+import { IS_FULL_TIER } from "../../support/suites/tiers.ts";
 
-const RUNS = Number(process.env.ACTION_RUNS ?? 25);
+const RUNS = Number(process.env.ACTION_RUNS ?? (IS_FULL_TIER ? 25 : 10));
 const SEED = Number(process.env.ACTION_SEED ?? 1);
 
 let server: Awaited<ReturnType<typeof startWithDashboard>>;

@@ -15,7 +15,7 @@ const CASES = await tablesIn<CallCase>("contract/cases", "CASES");
 /** The functions and methods that never wait for a server. */
 const LOCAL_CALLS = await tablesIn<string[]>("contract/cases", "LOCAL_CALLS");
 /** A prime, so that a share still mixes all faults, companies and requests. */
-const SHARE = Number(process.env.CONTRACT_SHARE ?? (IS_FULL_TIER ? 1 : 5));
+const SHARE = Number(process.env.CONTRACT_SHARE ?? (IS_FULL_TIER ? 1 : 17));
 
 /** The methods of a class and its base class, according to the report of the public types. */
 function methodsOf(name: string, report: string): string[] {

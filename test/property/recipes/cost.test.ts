@@ -18,8 +18,6 @@ interface Cost {
   readonly asksOffer?: boolean;
   /** Whether a session that has waited for a tenth of its timeout sends one renewal when its turn comes. */
   readonly renews?: boolean;
-  /** Whether each participant lists all others, which makes the largest size slow. */
-  readonly listsAll?: boolean;
   run(actor: Actor, clients: readonly Client[]): Promise<unknown>;
 }
 
@@ -55,7 +53,6 @@ const COSTS: Readonly<Record<string, Cost>> = {
   },
   "MultiLease.obtain": {
     budget: 30,
-    listsAll: true,
     run: each(async ({ recipes, rng }, zk, count) => {
       const options = { count, holder: String(rng.uint32()), durationMs: 3_600_000 };
       expect(await new recipes.MultiLease(zk, PATH, options).obtain()).toBeDefined();
@@ -74,13 +71,11 @@ const COSTS: Readonly<Record<string, Cost>> = {
   "Lock.run": {
     budget: 5,
     renews: true,
-    listsAll: true,
     run: each(({ recipes }, zk) => new recipes.Lock(zk, PATH).run(async () => {})),
   },
   "LeaderSelector.run": {
     budget: 20,
     renews: true,
-    listsAll: true,
     run: each(({ recipes, rng }, zk) =>
       new recipes.LeaderSelector(zk, PATH, { id: String(rng.uint32()) }).run(async () => {}, { terms: 1 }),
     ),
@@ -95,8 +90,8 @@ const COSTS: Readonly<Record<string, Cost>> = {
   },
 };
 
-describe.each(Object.entries(COSTS))("%s", (_, { budget, asksOffer, backsOff, renews, listsAll, run }) => {
-  const sizes = [10, 100, ...(listsAll ? inFullTier(1000) : [1000])].flatMap(
+describe.each(Object.entries(COSTS))("%s", (_, { budget, asksOffer, backsOff, renews, run }) => {
+  const sizes = [10, 100, ...inFullTier(1000)].flatMap(
     (count) =>
       [
         [count, 1],

@@ -2,6 +2,7 @@
 import { expect, it } from "vitest";
 import { abortOf, runScript } from "../../support/recipes/actor.ts";
 import { TappedServer } from "../../support/recipes/contract/tapped-server.ts";
+import { inFullTier } from "../../support/suites/tiers.ts";
 
 function fleetOf(size: number) {
   const server = new TappedServer();
@@ -25,7 +26,7 @@ it.each<[number, number]>([
   [10, 100],
   [100, 200],
   [100, 10_000],
-  [1000, 2000],
+  ...inFullTier<[number, number]>([1000, 2000]),
 ])(
   "among %i workers with %i partitions, a join and a stop cost in proportion to one share",
   async (size, partitionCount) => {
@@ -77,7 +78,7 @@ it.each<[number, number]>([
   120_000,
 );
 
-it.each([10, 100, 1000])("a due time costs each of %i machines at most six requests", async (size) => {
+it.each([10, 100, ...inFullTier(1000)])("a due time costs each of %i machines at most six requests", async (size) => {
   const { actors, first, requestsOf } = fleetOf(size);
   const jobs = actors.map(({ zk }) => new first.recipes.ScheduledJob(zk, "/recipe"));
   let runs = 0;

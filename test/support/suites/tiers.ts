@@ -15,6 +15,11 @@ export function inFullTier<const T>(...cases: T[]): T[] {
   return IS_FULL_TIER ? cases : [];
 }
 
+/** Returns all cases of a sweep in the full tier, and otherwise every nth, beginning with the first. */
+export function sampleInCi<T>(every: number, cases: readonly T[]): T[] {
+  return cases.filter((_, at) => IS_FULL_TIER || at % every === 0);
+}
+
 /** The folders of test/ whose tier is not `ci`. */
 export const FOLDERS_BY_TIER = {
   quick: [

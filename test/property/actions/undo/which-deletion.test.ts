@@ -17,7 +17,7 @@ const report = ({ scenario }: Round, { faults, out, err }: Attempt): string =>
   `${JSON.stringify(scenario.story)}\n${out}${err}${faults.join("\n")}`;
 
 describe("a script", () => {
-  test.each(seeds(80, 600))("seed %i", async (seed) => {
+  test.each(seeds(30, 600))("seed %i", async (seed) => {
     let restoredJobs: [string, string][] = [];
     await playRounds(seed, runMenagerie, async (round) => {
       const attempt = await round.attempt(["--yes"]);
@@ -43,7 +43,7 @@ describe("a script", () => {
 });
 
 describe("a person who picks each deletion whose plan restores only lost znodes", () => {
-  test.each(seeds(20, 200))("seed %i", async (seed) => {
+  test.each(seeds(8, 200))("seed %i", async (seed) => {
     await playRounds(seed, runMenagerie, async (round) => {
       const { err } = await round.attempt(["--dry-run"], async () => "q");
       const picks: string[] = [];

@@ -3,7 +3,7 @@ import { test } from "vitest";
 import { exportAgainstModel } from "../../../support/cli/export-model.ts";
 import { inFullTier } from "../../../support/suites/tiers.ts";
 
-const SEEDS = process.env.EXPORT_SEEDS?.split(",").map(Number) ?? [1, 2, 3, ...inFullTier(4, 5, 6, 7, 8, 9)];
+const SEEDS = process.env.EXPORT_SEEDS?.split(",").map(Number) ?? [1, ...inFullTier(2, 3, 4, 5, 6, 7, 8, 9)];
 
 test.each(SEEDS)(
   "after every step, the files are current, whole, complete and no more open than before (seed %i)",

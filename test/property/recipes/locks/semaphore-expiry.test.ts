@@ -3,6 +3,7 @@ import { describe, expect, it } from "vitest";
 import { runScript } from "../../../support/recipes/actor.ts";
 import { TappedServer } from "../../../support/recipes/contract/tapped-server.ts";
 import { type Process, scenario, within } from "../../../support/recipes/scenario.ts";
+import { sampleInCi } from "../../../support/suites/tiers.ts";
 
 const P = "/recipe";
 /** When the session ends, in milliseconds after a request was sent. The server gets it at 1, and its reply arrives at 2. */
@@ -60,7 +61,7 @@ async function expireAt({ layout, request, delayMs, releaseMs }: Trial): Promise
 
 describe.each(["curator", "kazoo"] as const)("a waiter in %s's layout", (layout) => {
   it.each(DELAYS_MS)("gets its permit if its session ends %d ms after any request", async (delayMs) => {
-    for (const releaseMs of RELEASES_MS) {
+    for (const releaseMs of sampleInCi(3, RELEASES_MS)) {
       let request = 1;
       while (await expireAt({ layout, request, delayMs, releaseMs })) request++;
       expect(request).toBeGreaterThan(5);

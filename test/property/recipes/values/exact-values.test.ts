@@ -17,8 +17,9 @@ import {
   withDigits,
 } from "../../../support/recipes/random-documents.ts";
 import { type Process, scenario } from "../../../support/recipes/scenario.ts";
+import { IS_FULL_TIER } from "../../../support/suites/tiers.ts";
 
-const SEEDS = 25;
+const SEEDS = IS_FULL_TIER ? 25 : 8;
 const WEB = { name: "web", id: "1", address: "host" };
 
 /** Declares a test that runs once for each seed, each time with a path of its own. */
