@@ -56,8 +56,14 @@ export async function createQuota(client: Client, path: string, limits: QuotaNum
     at = childOf(at, name);
     if ((await client.exists(at)) === null) await tolerating("NODEEXISTS", client.create(at, { data: null }));
   }
+  // An interrupted removal can leave the stats znode. Only its creation makes the server count the usage again.
+  const stale = (await client.exists(statsPath(path))) === null ? [] : [op.delete(statsPath(path))];
   // Limits without a stats znode enforce nothing, so one txn creates both (ZOOKEEPER-5117).
-  await client.multi([op.create(limitsPath(path), { data: limitsText(limits) }), createStats(path)]);
+  await client.multi([
+    ...stale,
+    op.create(limitsPath(path), { data: limitsText(limits) }),
+    createStats(path),
+  ]);
 }
 
 /** Replaces the limits of a quota. It adds the stats znode if an interrupted client has created only the limits. */

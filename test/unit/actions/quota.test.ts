@@ -48,3 +48,13 @@ test.each([true, false])(
     await expect(world.zk.create(`${root}/a`)).rejects.toMatchObject({ code: "QUOTAEXCEEDED" });
   },
 );
+
+test("a quota is set although an interrupted removal has left its stats znode", async () => {
+  const root = await world.plant();
+  await createQuota(world.zk, root, NO_QUOTA);
+  await world.zk.delete(limitsPath(root));
+  // The server does not count this znode, so the old usage is too low.
+  await world.zk.create(`${root}/a`);
+  await createQuota(world.zk, root, { ...NO_QUOTA, countHardLimit: 2 });
+  await expect(world.zk.create(`${root}/b`)).rejects.toMatchObject({ code: "QUOTAEXCEEDED" });
+});
