@@ -5,7 +5,7 @@ import { asksForProtection } from "./protections.ts";
 
 /** The forms of the options of Java 8 and later, other than system properties. */
 const JVM_OPTIONS = [
-  /^(-X|@|$)/,
+  /^(-X(?!(mx|ms|mn|ss)\w*-D)|@|$)/,
   /^--[a-z][a-z-]*(=|$)/,
   /^-(agentlib|agentpath|javaagent|splash):/,
   /^-(verbose|ea|da|(en|dis)ableassertions)(:|$)/,
@@ -20,6 +20,8 @@ const TAKES_NEXT_WORD =
 const NAME = String.raw`(?:zookeeper|jute|java|javax)\.[\w.-]+`;
 /** A property that follows another flag without a blank. */
 const JOINED_PROPERTY = new RegExp(`(?<=.)-D(${NAME})=(.*)`, "s");
+/** A property with a colon in place of its equals sign. Java takes the value for a part of the name. */
+const COLON_PROPERTY = new RegExp(`^-D(${NAME}):(.*)`, "s");
 /** The start of a word that is clearly the name of a flag, and so no part of a value. */
 const FLAG_NAME = new RegExp(String.raw`^(?:\W*[Dd]?|-X\w+-D)${NAME}|^[\u2010-\u2015\u2212\uff0d][DX][\w.]+`);
 
@@ -39,9 +41,14 @@ export function checkFlags(all: readonly string[]): CheckedFlags {
   let place = "the first word";
   for (const [at, word] of all.entries()) {
     const [, joined, value = ""] = JOINED_PROPERTY.exec(word) ?? [];
+    const [, beforeColon, afterColon = ""] = COLON_PROPERTY.exec(word) ?? [];
     const isProperty = word.startsWith("-D");
     const isOption = JVM_OPTIONS.some((form) => form.test(word));
-    if (isProperty && joined !== undefined && asksForProtection(joined, value))
+    if (beforeColon !== undefined && asksForProtection(beforeColon, afterColon))
+      reasons.add(
+        `-D${beforeColon} among the JVM flags has a colon in place of =, so it would have no effect`,
+      );
+    else if (isProperty && joined !== undefined && asksForProtection(joined, value))
       reasons.add(`-D${joined} among the JVM flags has no blank before it, so it would have no effect`);
     else if (isProperty || (isOption && joined === undefined)) {
       words.push(word);

@@ -16,6 +16,7 @@ test.each([
   [`-D${LOGIN}= true`, `the word after -D${LOGIN}`],
   [`-D${LOGIN} =true`, `the word after -D${LOGIN}`],
   [`${LOGIN}=true`, LOGIN],
+  [`-D${LOGIN}:true`, `-D${LOGIN}`],
   [`-${LOGIN}=true`, `-${LOGIN}`],
   [`-d${LOGIN}=true`, `-d${LOGIN}`],
   [`--D${LOGIN}=true`, `--D${LOGIN}`],
@@ -38,6 +39,8 @@ test.each([
   `-Xmx1g-D${PASSWORD}=s3cr3t`,
   `-Dzookeeper.snapCount=5-D${PASSWORD}=s3cr3t`,
   `${PASSWORD}:s3cr3t`,
+  `-D${PASSWORD}:s3cr3t`,
+  "-Xmx1g-Dssl.keyStore.password=s3cr3t",
 ])("check and doctor refuse %j without showing the password", async (SERVER_JVMFLAGS) => {
   const file = join(directoryWith({ "zoo.cfg": `dataDir=${directoryWith()}\nclientPort=1\n` }), "zoo.cfg");
   for (const command of ["check", "doctor"]) {
