@@ -40,12 +40,16 @@ async function write(client: BasicCalls, path: string, data: Data, options: PutO
   }
 }
 
-/** Resolves with null if the znode is missing. */
+/**
+ * Resolves with null if the znode is missing.
+ * @param earlier the result of a write by this call, to a znode whose lifetime is not known yet
+ */
 async function replace(
   client: BasicCalls,
   path: string,
   data: Data,
   options: PutOptions,
+  earlier?: Stat,
 ): Promise<Stat | null> {
   const { mode, acl } = options;
   const limits = (): CallOptions => callOptionsOf(options);
@@ -57,11 +61,13 @@ async function replace(
     mode === "persistent"
       ? owner.isZero() && (await isPersistent(client, path, limits()))
       : client.session?.id.equals(owner) === true;
-  if (isKept) {
+  if (isKept !== false) {
+    // A second write could undo that of another client.
+    if (earlier?.czxid === stat.czxid) return earlier;
     const written = await client.set(path, data, { ...limits(), version });
     // A znode that was created again can have the same version, and a new ACL can have hidden the lifetime.
-    if (written.czxid === stat.czxid && written.aversion === stat.aversion) return written;
-    return replace(client, path, data, options);
+    const isSame = written.czxid === stat.czxid && (isKept === true || written.aversion === stat.aversion);
+    return isSame ? written : replace(client, path, data, options, written);
   }
   // Without an `acl`, the new znode must not be more open than the one that it replaces.
   const kept = acl ?? (await client.getAcl(path, limits())).acl;
@@ -74,10 +80,14 @@ async function replace(
 }
 
 /**
- * Whether a znode without an owner is neither a container nor a TTL znode, which a Stat does not show. Apache's servers
- * do not tell either, so on them every such znode counts as persistent.
+ * Whether a znode without an owner is neither a container nor a TTL znode, which a Stat does not show. Undefined if the
+ * server does not tell, as Apache's do not. The znode then counts as persistent.
  */
-async function isPersistent(client: BasicCalls, path: string, options: CallOptions): Promise<boolean> {
+async function isPersistent(
+  client: BasicCalls,
+  path: string,
+  options: CallOptions,
+): Promise<boolean | undefined> {
   const reply = await client.get(childOf(path, INSPECTIONS.znode), options).catch(ignoreCode("NONODE"));
-  return reply === undefined || inspectionIn<"znode">(reply)?.mode === "persistent";
+  return reply && inspectionIn<"znode">(reply)?.mode === "persistent";
 }

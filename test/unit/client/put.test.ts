@@ -1,5 +1,5 @@
 // A Stat shows no owner for a container or a TTL znode, so `put` must not take either for a persistent znode.
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { inspect } from "../../../src/actions/inspect.ts";
 import { op, parseAcl } from "../../../src/client/index.ts";
 import { INSPECTIONS } from "../../../src/protocol/inspection.ts";
@@ -79,4 +79,25 @@ test("put notices a persistent znode that replaces its ephemeral one", async () 
   beforeCall(world.zk, "set", path, () => world.ann.multi([op.delete(path), op.create(path)]));
   await world.zk.put(path, "own", { mode: "ephemeral" });
   expect(await stateOf(path)).toEqual(["own", "ephemeral"]);
+});
+
+test.each([
+  ["persistent", "rw"],
+  ["persistent", "w"],
+  ["ephemeral", "rw"],
+  ["ephemeral", "w"],
+] as const)("put writes a %s znode once if its ACL changes to %s meanwhile", async (mode, perms) => {
+  const path = await newPath();
+  await world.ann.create(path, { mode });
+  beforeCall(world.ann, "set", path, () => world.zk.setAcl(path, parseAcl(`world:anyone:${perms}`)));
+  expect(await world.ann.put(path, "own", { mode })).toMatchObject({ version: 1 });
+});
+
+test("put writes once if the ACL changes on a server that reveals no lifetime", async () => {
+  const path = await world.plant();
+  const get = world.zk.get.bind(world.zk);
+  const apache = vi.spyOn(world.zk, "get").mockImplementation(() => get("/no/such/znode"));
+  onTestFinished(() => apache.mockRestore());
+  beforeCall(world.zk, "set", path, () => world.protect(path, "rw"));
+  expect(await world.zk.put(path, "own", PERSISTENT)).toMatchObject({ version: 1 });
 });
