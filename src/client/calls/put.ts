@@ -1,12 +1,15 @@
 import { type Data, znodeData, znodePath } from "../../protocol/argument-schemas.ts";
+import { ErrorCode } from "../../protocol/error-code.ts";
 import { INSPECTIONS, inspectionIn } from "../../protocol/inspection.ts";
 import { ignoreCode, isCode } from "../../protocol/is-code.ts";
 import { childOf } from "../../protocol/path.ts";
-import type { Stat } from "../../protocol/records/data.ts";
+import type { ACL, Stat } from "../../protocol/records/data.ts";
+import { ZXID_NONE } from "../../protocol/zxid.ts";
 import type { BasicCalls, CallContext } from "../call-context.ts";
 import { type CallOptions, callOptionsOf, PUT, type PutOptions } from "../call-options.ts";
 import { asCall } from "../call-site.ts";
 import { ownBytes } from "../client-paths.ts";
+import { KeeperError } from "../errors.ts";
 import { op } from "../operations.ts";
 
 /** Creates a znode or replaces its data, and starts again if another client creates or deletes it in between. */
@@ -70,13 +73,29 @@ async function replace(
     return isSame ? written : replace(client, path, data, options, written);
   }
   // Without an `acl`, the new znode must not be more open than the one that it replaces.
-  const kept = acl ?? (await client.getAcl(path, limits())).acl;
+  const kept = acl ?? (await exactAcl(client, path, limits()));
   // Not every server returns a Stat from a create in a multi, but all do from a set.
   const results = await client.multi(
     [op.delete(path, { version }), op.create(path, { mode, acl: kept }), op.set(path, data)],
     limits(),
   );
   return (results as { readonly stat: Stat }[])[2]!.stat;
+}
+
+/** Without the admin permission, a caller sees `x` for each password hash. Such an entry would lock its user out. */
+async function exactAcl(client: BasicCalls, path: string, options: CallOptions): Promise<readonly ACL[]> {
+  const { acl } = await client.getAcl(path, options);
+  if (!acl.some(({ id }) => id.scheme === "digest" && id.id?.endsWith(":x"))) return acl;
+  const hint =
+    "the znode must be replaced, and copying its ACL needs the admin permission: get that, or pass acl";
+  throw new KeeperError({
+    code: "NOAUTH",
+    codeNumber: ErrorCode.NOAUTH,
+    zxid: ZXID_NONE,
+    path,
+    op: "getACL",
+    hint,
+  });
 }
 
 /**

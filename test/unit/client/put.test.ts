@@ -81,6 +81,18 @@ test("put notices a persistent znode that replaces its ephemeral one", async () 
   expect(await stateOf(path)).toEqual(["own", "ephemeral"]);
 });
 
+test.each(["container", "ephemeral"] as const)(
+  "put does not give a replaced %s znode an ACL whose hashes are masked",
+  async (mode) => {
+    const path = await newPath();
+    await world.ann.create(path, { mode, acl: parseAcl("auth::cdrwa,world:anyone:rw") });
+    const { acl } = await world.ann.getAcl(path);
+    await expect(world.zk.put(path, "own", PERSISTENT)).rejects.toMatchObject({ code: "NOAUTH" });
+    await world.ann.put(path, "own", PERSISTENT);
+    expect((await world.ann.getAcl(path)).acl).toEqual(acl);
+  },
+);
+
 test.each([
   ["persistent", "rw"],
   ["persistent", "w"],
