@@ -24,7 +24,7 @@ describe("each example prints its recorded output", () => {
 
 const SERVICE_FILES = ["client", "work", "server"].map((name) => `fastify-service/${name}.ts`);
 
-it("the guide to building a service shows the files that service-deployment.test.ts runs", async () => {
+it("the guide to building a service shows the files that service-deployment.full.test.ts runs", async () => {
   const page = "guides/service.md";
   const whole = SERVICE_FILES.reduce(
     (text, file) => withSection(text, file, fenced("ts", source(file))),

@@ -78,12 +78,15 @@ it.each<[number, number]>([
   120_000,
 );
 
-it.each([10, 100, ...inFullTier(1000)])("a due time costs each of %i machines at most six requests", async (size) => {
-  const { actors, first, requestsOf } = fleetOf(size);
-  const jobs = actors.map(({ zk }) => new first.recipes.ScheduledJob(zk, "/recipe"));
-  let runs = 0;
-  const fire = (due: number) => () => Promise.all(jobs.map((job) => job.run(due, () => runs++)));
-  await requestsOf(fire(1));
-  expect(sum(await requestsOf(fire(2)))).toBeLessThanOrEqual(6 * size);
-  expect(runs).toBe(2);
-});
+it.each([10, 100, ...inFullTier(1000)])(
+  "a due time costs each of %i machines at most six requests",
+  async (size) => {
+    const { actors, first, requestsOf } = fleetOf(size);
+    const jobs = actors.map(({ zk }) => new first.recipes.ScheduledJob(zk, "/recipe"));
+    let runs = 0;
+    const fire = (due: number) => () => Promise.all(jobs.map((job) => job.run(due, () => runs++)));
+    await requestsOf(fire(1));
+    expect(sum(await requestsOf(fire(2)))).toBeLessThanOrEqual(6 * size);
+    expect(runs).toBe(2);
+  },
+);

@@ -148,7 +148,7 @@ test("a single server runs as written, and grows by --add", { timeout: 180_000 }
   const signIn = visitor.signIn({ user: "super", password: "guess" }).finally(() => dashboard.close());
   await expect(signIn).rejects.toThrow("UNPROVEN");
 
-  // `init` prints `apply`, which apply.test.ts runs. The folders must also serve those who start them by hand.
+  // `init` prints `apply`, which apply.full.test.ts runs. The folders must also serve those who start them by hand.
   await asAdmin("init", "--add", "127.0.0.2", "127.0.0.3", "--dir", directory);
   await Promise.all(["127.0.0.2", "127.0.0.3"].map(start));
   for (const id of ["2", "3"]) {

@@ -93,7 +93,7 @@ export async function initialise(directory: string, hosts: readonly FakeHost[]):
 
 /**
  * A directory of `init` with three empty hosts, for the decisions of `apply`. The host script, the hosts' certificates
- * and the loop of `rollout` are replaced; scenario/ensemble/apply.test.ts runs the real ones.
+ * and the loop of `rollout` are replaced; scenario/ensemble/apply.full.test.ts runs the real ones.
  */
 export async function fakeHosts() {
   const directory = temporaryDirectory("apply");

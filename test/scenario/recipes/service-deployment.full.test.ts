@@ -4,7 +4,6 @@ import type { Client } from "../../../src/client/index.ts";
 import { ServiceDiscovery } from "../../../src/recipes/index.ts";
 import { EnsembleProcesses } from "../../support/ensemble/ensemble.ts";
 import { eventually, ServiceTrial, statusOf } from "../../support/recipes/fleet/service-trial.ts";
-import { IS_FULL_TIER } from "../../support/suites/tiers.ts";
 
 async function deployment(trial: ServiceTrial): Promise<void> {
   const failures = await trial.failuresDuring(async () => {
@@ -60,11 +59,7 @@ async function brokenMachine(trial: ServiceTrial): Promise<void> {
   await broken.prints(/all handlers of worker a keep failing/);
   expect(healthyStops()).toBe(before);
   repair();
-  // Without a restart, it returns only after its quarantine.
-  if (!IS_FULL_TIER) {
-    await trial.remove("a", "SIGTERM");
-    await trial.launch("a");
-  }
+  // It returns only after its quarantine.
   await trial.balanced();
 }
 
@@ -125,7 +120,7 @@ test("the guide's service survives a deployment, partial failures, kills and an 
   await withoutTls.end("SIGKILL");
   await resets(trial);
   await brokenMachine(trial);
-  if (IS_FULL_TIER) await cutOffInstances(trial, zk);
+  await cutOffInstances(trial, zk);
   await killedInstance(trial);
   await killedLeader(trial, ensemble);
 
