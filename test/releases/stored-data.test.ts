@@ -5,6 +5,7 @@ import { inspect } from "../../src/actions/inspect.ts";
 import { connect } from "../../src/client/index.ts";
 import { loadConfig } from "../../src/config/load.ts";
 import { liveConfig, WorkerQueue } from "../../src/recipes/index.ts";
+import { nodeClock } from "../../src/server/node-ports.ts";
 import { startTestServer } from "../../src/testing/index.ts";
 import { runMenagerie } from "../support/cli/run-menagerie.ts";
 import { startMarkedServer } from "../support/release/marked-server.ts";
@@ -20,6 +21,7 @@ import {
   seedConfig,
   shell,
 } from "../support/release/stored-data.ts";
+import { replace } from "../support/replace.ts";
 import { InProcessEnsemble } from "../support/servers/in-process-ensemble.ts";
 import { RecordedLog, temporaryDirectory } from "../support/servers/test-server.ts";
 import { until } from "../support/until.ts";
@@ -282,7 +284,12 @@ describe.each(RELEASES)("what $commit stored", (release) => {
     await using server = await startTestServer({ storage: "disk", dataDir: dataDirOf("tools/keyed-jobs") });
     const { out } = await runMenagerie(["apps", "/jobs", "--json", "--server", server.connectString]);
     expect(JSON.parse(out).applications[0].paused).toMatchObject({ pausedBy: "ann" });
-    const queue = new WorkerQueue<string>(await server.connect(), "/jobs");
+    const zk = await server.connect();
+    // The key of a finished job expires after ten minutes, so the server returns to the time of the recording.
+    const { ctime } = (await zk.exists("/jobs"))!;
+    const { now } = nodeClock;
+    replace(nodeClock, "now", () => ({ ...now(), wallMs: ctime }));
+    const queue = new WorkerQueue<string>(zk, "/jobs");
     const ids = JSON.parse(recorded("tools/keyed-jobs.json").join(""));
     for (const key of Object.keys(ids)) expect(await queue.put("repeated", { key })).toBe(ids[key]);
     await queue.resume();
