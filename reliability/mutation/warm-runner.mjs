@@ -17,6 +17,9 @@ function cpuMs() {
   return (user + system) / 1000;
 }
 
+// A command such as `backup` sets the umask of this process, which would hide a wrong file mode from later tests.
+const UMASK = process.umask();
+
 const IDS = JSON.parse(readFileSync("mutant-ids.json", "utf8"));
 const isReached = new Uint8Array(IDS.length);
 let indexOn = -1;
@@ -89,6 +92,7 @@ class OneTrial extends TestRunner {
     this.noteSuiteErrors(file);
     vi.useRealTimers();
     vi.restoreAllMocks();
+    process.umask(UMASK);
     return { passed: this.passed, failure: this.failure };
   }
 }
