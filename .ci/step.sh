@@ -7,6 +7,14 @@
 export CI=true TEST_TIER=ci
 # Containers set no locale, and Java 17 then hashes and prints non-ASCII paths as question marks.
 export LANG="${LANG:-C.UTF-8}"
+# These variables make tests run fewer cases or another build, and such a result must not count for this source tree.
+for variable in $(compgen -e); do
+  case $variable in
+    INTEROP_* | DRILL_* | SEED | *_SEED | *_SEEDS | ACTION_RUNS | APPLICATIONS | BACKUP_ZNODES | CONTRACT_SHARE | \
+      FEED_MULTIS | FEED_READERS | HISTORY_WRITES | MENAGERIE_PLAIN_STREAMS | RECIPE_ROUNDS | RECIPES_CHECKOUT | \
+      REPAIR_CUT_STEP | TEST_IO_THREADS) unset "$variable" ;;
+  esac
+done
 
 OUTPUT=$PWD/.cache/ci
 RECORDS=$PWD/.cache/ci-record

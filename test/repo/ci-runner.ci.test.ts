@@ -216,6 +216,38 @@ describe("the record of the full tier", () => {
   });
 });
 
+/** The variables that describe the machine, that the runner sets, or that a test sets for a program that it starts. */
+const NOT_TEST_OPTIONS = [
+  ...[
+    "CI",
+    "HOME",
+    "MAVEN_OPTS",
+    "NODE_OPTIONS",
+    "PATH",
+    "TEST_CPU_LOG",
+    "TEST_TIER",
+    "TZ",
+    "UV_THREADPOOL_SIZE",
+  ],
+  ...["FROM_FILE", "HELM", "INSTANCE", "MUTATION_SOCKET", "NODE_STATE", "NPM_PEERS", "RCLONE", "SOAK_PROBES"],
+  ...["SCREENSHOTS_INVERTED", "SERVER_JVMFLAGS", "ZOOBINDIR", "ZOOSCRIPT"],
+];
+
+test("passes on no variable that changes what the tests run", () => {
+  const search = ["grep", "-hoE", "process\\.env\\.[A-Z_]+", "--", "test", "reliability", "sim"];
+  const reads = execFileSync("git", search, { cwd: REPOSITORY, encoding: "utf8" });
+  const options = [...new Set(reads.match(/[A-Z_]+$/gm))].filter((name) => !NOT_TEST_OPTIONS.includes(name));
+  const env = {
+    ...process.env,
+    ...Object.fromEntries([...options, "OTHER"].map((name) => [name, "inherited"])),
+  };
+
+  const output = execFileSync("bash", [runnerWith("check a env")], { env, encoding: "utf8" });
+
+  expect(options).toContain("INTEROP_SERVER");
+  expect(output.match(/^\w+(?==inherited$)/gm)).toEqual(["OTHER"]);
+});
+
 test("stops after a failed preparation", () => {
   const runner = runnerWith("prepare a false", "check b true");
   expect(run(runner)).toMatchObject({ status: 1, started: ["a"], last: "0 passed, 1 failed" });
