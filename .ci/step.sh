@@ -133,7 +133,7 @@ interrupt() {
 finish() { exec node .ci/summary.mjs "$OUTPUT" "${counted[@]}"; }
 
 usage() {
-  echo "unknown step or option: $1"
+  echo "$1"
   echo "usage: .ci/run [--full] [--list] [STEP...], or .ci/run --status"
   exit 2
 } >&2
@@ -144,13 +144,16 @@ main() {
     case $argument in
       --full) TEST_TIER=full ;;
       --list) mode=list ;;
-      --status) mode=status TEST_TIER=full ;;
+      --status)
+        (($# == 1)) || usage "--status judges the whole full tier, and takes no other argument"
+        mode=status TEST_TIER=full
+        ;;
       *) named+=("$argument") ;;
     esac
   done
   known=$(mode=list && steps | cut -d ' ' -f 1)
   for argument in "${named[@]}"; do
-    [[ $'\n'${known//$'\n'/$'-\n'}- == *$'\n'"$argument"-* ]] || usage "$argument"
+    [[ $'\n'${known//$'\n'/$'-\n'}- == *$'\n'"$argument"-* ]] || usage "unknown step or option: $argument"
   done
   if [[ $mode == list ]]; then
     steps

@@ -263,6 +263,18 @@ test("rejects an unknown step before it runs any", () => {
   expect(result).toMatchObject({ status: 2, started: [], stderr: expect.stringContaining("tset") });
 });
 
+test.each(["a", "--list"])(
+  "rejects --status with %s, which would exit with 0 although a step is missing",
+  (word) => {
+    const runner = runnerWith("check a true", "check b true");
+    run(runner, "--full", "a");
+    expect(run(runner, "--status", word)).toMatchObject({
+      status: 2,
+      stderr: expect.stringContaining("usage"),
+    });
+  },
+);
+
 test("ends the running step's processes when it is terminated, and fails", async () => {
   const server = createServer().listen(0, "127.0.0.1");
   onTestFinished(() => void server.close());
