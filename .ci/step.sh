@@ -7,6 +7,14 @@
 export CI=true TEST_TIER=ci
 # Containers set no locale, and Java 17 then hashes and prints non-ASCII paths as question marks.
 export LANG="${LANG:-C.UTF-8}"
+# These variables make tests run fewer cases or another build, and such a result must not count for this source tree.
+for variable in $(compgen -e); do
+  case $variable in
+    INTEROP_* | DRILL_* | SEED | *_SEED | *_SEEDS | ACTION_RUNS | APPLICATIONS | BACKUP_ZNODES | CONTRACT_SHARE | \
+      FEED_MULTIS | FEED_READERS | HISTORY_WRITES | MENAGERIE_PLAIN_STREAMS | RECIPE_ROUNDS | RECIPES_CHECKOUT | \
+      REPAIR_CUT_STEP | TEST_IO_THREADS) unset "$variable" ;;
+  esac
+done
 
 OUTPUT=$PWD/.cache/ci
 RECORDS=$PWD/.cache/ci-record
@@ -125,7 +133,7 @@ interrupt() {
 finish() { exec node .ci/summary.mjs "$OUTPUT" "${counted[@]}"; }
 
 usage() {
-  echo "unknown step or option: $1"
+  echo "$1"
   echo "usage: .ci/run [--full] [--list] [STEP...], or .ci/run --status"
   exit 2
 } >&2
@@ -136,13 +144,16 @@ main() {
     case $argument in
       --full) TEST_TIER=full ;;
       --list) mode=list ;;
-      --status) mode=status TEST_TIER=full ;;
+      --status)
+        (($# == 1)) || usage "--status judges the whole full tier, and takes no other argument"
+        mode=status TEST_TIER=full
+        ;;
       *) named+=("$argument") ;;
     esac
   done
   known=$(mode=list && steps | cut -d ' ' -f 1)
   for argument in "${named[@]}"; do
-    [[ $'\n'${known//$'\n'/$'-\n'}- == *$'\n'"$argument"-* ]] || usage "$argument"
+    [[ $'\n'${known//$'\n'/$'-\n'}- == *$'\n'"$argument"-* ]] || usage "unknown step or option: $argument"
   done
   if [[ $mode == list ]]; then
     steps
