@@ -72,6 +72,7 @@ export const DRILLS: readonly Drill[] = [
   {
     name: "restore-into-directories",
     summary: "All data is lost, and a backup is restored into a directory that every member gets.",
+    needsIdleMachine: true,
     config: ADMIN_SERVER,
     async run(op) {
       const restored = join(op.site.settings.directory, "restored");

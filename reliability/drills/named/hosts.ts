@@ -20,6 +20,7 @@ function fullDiskDrill(name: string, voters: number): Drill {
   return {
     name,
     summary: `Old files fill the disks of ${voters} server(s), which are then started with autopurge.`,
+    needsIdleMachine: true,
     voters,
     config: { snapCount: 100 },
     async run(op) {
@@ -55,6 +56,7 @@ export const DRILLS: readonly Drill[] = [
   {
     name: "clean-up-job-after-restarts",
     summary: "A standalone server crashes five times, and a job keeps three logs and three snapshots.",
+    needsIdleMachine: true,
     voters: 1,
     async run(op) {
       await op.pauseLoad();
@@ -71,6 +73,7 @@ export const DRILLS: readonly Drill[] = [
     name: "clean-up-job-after-ensemble-restarts",
     summary:
       "An ensemble is restarted five times, and a job keeps three logs and three snapshots on each server.",
+    needsIdleMachine: true,
     async run(op) {
       await op.pauseLoad();
       for (let restarts = 0; restarts < 5; restarts++) {

@@ -20,6 +20,7 @@ export const DRILLS: readonly Drill[] = [
   {
     name: "restart-standalone",
     summary: "A standalone server is stopped and started, and then killed and started.",
+    needsIdleMachine: true,
     voters: 1,
     async run(op) {
       await op.restart(1);
@@ -71,6 +72,7 @@ export const DRILLS: readonly Drill[] = [
   {
     name: "power-failure",
     summary: "All members are killed during a write, and start again.",
+    needsIdleMachine: true,
     async run(op) {
       await op.failDuringWrite();
       await op.start();
@@ -79,6 +81,7 @@ export const DRILLS: readonly Drill[] = [
   {
     name: "purge",
     summary: "Old files are purged on running members while one is off. It returns, and all are restarted.",
+    needsIdleMachine: true,
     config: FREQUENT_SNAPSHOTS,
     async run(op) {
       await op.stop(1);
@@ -98,6 +101,7 @@ export const DRILLS: readonly Drill[] = [
   {
     name: "autopurge",
     summary: "Autopurge is enabled by a rolling restart, and all members are then killed and started.",
+    needsIdleMachine: true,
     config: { ...FREQUENT_SNAPSHOTS, "autopurge.purgeInterval": 0 },
     async run(op) {
       await writeUntilSnapshots(op, op.server(3), 8);
@@ -122,6 +126,7 @@ export const DRILLS: readonly Drill[] = [
     name: "compress-snapshots",
     summary:
       "Snapshot compression is enabled by a rolling restart, and all members are then killed and started.",
+    needsIdleMachine: true,
     config: FREQUENT_SNAPSHOTS,
     async run(op) {
       await op.rollingRestart((server) => server.configure({ "snapshot.compression.method": "gz" }));

@@ -27,6 +27,7 @@ export const DRILLS: readonly Drill[] = [
   {
     name: "convert-standalone",
     summary: "A standalone server becomes the first of three members.",
+    needsIdleMachine: true,
     voters: 1,
     async run(op) {
       for (const id of [2, 3]) (await op.addServer(id)).isMember = true;

@@ -32,6 +32,7 @@ export const DRILLS: readonly Drill[] = [
   {
     name: "small-observer",
     summary: "An observer is restarted with less memory than the tree needs.",
+    needsIdleMachine: true,
     observers: 1,
     async run(op) {
       await op.write(20, DATA);

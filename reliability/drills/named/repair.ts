@@ -59,6 +59,7 @@ export const DRILLS: readonly Drill[] = [
     name: "choose-between-histories",
     summary:
       "After a majority has served without acknowledged writes, the operator keeps the member that has them.",
+    needsIdleMachine: true,
     async run(op) {
       await serveWithoutAcknowledgedWrites(op);
       await op.awaitSessions();
@@ -72,6 +73,7 @@ export const DRILLS: readonly Drill[] = [
     name: "return-to-set-aside-txns",
     summary:
       "An Apache leader that lacks acknowledged writes truncates the member that has them, which gets them back.",
+    needsIdleMachine: true,
     async run(op) {
       op.use(BASELINE, 2, 3);
       await serveWithoutAcknowledgedWrites(op);
@@ -99,6 +101,7 @@ export const DRILLS: readonly Drill[] = [
   {
     name: "permanent-loss-of-quorum",
     summary: "Two of three machines are lost for good, and the survivor continues alone.",
+    needsIdleMachine: true,
     async run(op) {
       await op.kill(1, 2);
       op.stepIn("the service");
@@ -112,6 +115,7 @@ export const DRILLS: readonly Drill[] = [
   {
     name: "restore-copied-directory",
     summary: "All members lose their files, and are restored from a copy of one directory.",
+    needsIdleMachine: true,
     async run(op) {
       await op.pauseLoad();
       await op.stop();
@@ -127,6 +131,7 @@ export const DRILLS: readonly Drill[] = [
     name: "roll-back-all-members",
     summary:
       "All members return to copies of their own files, as after a rollback of their virtual machines.",
+    needsIdleMachine: true,
     async run(op) {
       await op.stop();
       const copies = op.ids.map((id) => op.saveFiles(id));
@@ -142,6 +147,7 @@ export const DRILLS: readonly Drill[] = [
     name: "repair-standalone",
     summary:
       "A write near the end of a standalone server's log is damaged, and the log is cut off before it.",
+    needsIdleMachine: true,
     voters: 1,
     async run(op) {
       await op.pauseLoad();
@@ -165,6 +171,7 @@ export const DRILLS: readonly Drill[] = [
   {
     name: "replace-checksums",
     summary: "A damaged log of a standalone server gets new checksums from the log toolkit.",
+    needsIdleMachine: true,
     voters: 1,
     config: { "digest.enabled": false },
     async run(op) {
