@@ -1,4 +1,3 @@
-import { Buffer } from "node:buffer";
 import { randomInt } from "node:crypto";
 import { Database, type DatabaseOptions } from "../core/tree/database.ts";
 import { JuteWriter } from "../protocol/jute-writer.ts";
@@ -6,7 +5,7 @@ import type { Zxid } from "../protocol/zxid.ts";
 import { SnapshotDecoder } from "../storage/snapshot/snapshot-decoder.ts";
 import { SnapshotEncoder } from "../storage/snapshot/snapshot-format.ts";
 import type { SnapshotSource } from "../storage/snapshot/snapshot-port.ts";
-import type { Chunks } from "./format/byte-stream.ts";
+import { type Chunks, copyInChunks } from "./format/byte-stream.ts";
 
 /** The limit for one txn or znode. The `jute.maxbuffer` of the server that wrote it is not known here. */
 export const FIELD_BYTES_MAX = 1024 * 1024 * 1024;
@@ -41,7 +40,7 @@ export async function* encodeSource(source: SnapshotSource): Chunks {
   const out = new JuteWriter(2 * SLICE_BYTES);
   for (let isDone = false; !isDone; out.reset()) {
     isDone = encoder.step(out, SLICE_BYTES);
-    yield Buffer.from(out.bytes());
+    yield* copyInChunks(out.bytes());
   }
 }
 

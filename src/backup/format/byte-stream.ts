@@ -4,6 +4,17 @@ import type { WorkingMemory } from "../../base/working-memory.ts";
 /** A stream of bytes. Its producer never changes a chunk that it has handed out. */
 export type Chunks = AsyncIterable<Uint8Array>;
 
+const CHUNK_BYTES_MAX = 2 * 1024 * 1024;
+
+/**
+ * Yields a copy of `bytes` in chunks of limited size. A raised `jute.maxbuffer` allows huge znodes and txns. A leader
+ * that copied and encrypted one in a single turn of its event loop could be silent for so long that it is replaced.
+ */
+export function* copyInChunks(bytes: Uint8Array): Generator<Buffer> {
+  for (let at = 0; at < bytes.length; at += CHUNK_BYTES_MAX)
+    yield Buffer.from(bytes.subarray(at, at + CHUNK_BYTES_MAX));
+}
+
 /** Reads a stream in pieces of the sizes that the caller requests. */
 export class ByteStream {
   /** The number of bytes that have been taken. */

@@ -2,7 +2,7 @@ import { Buffer } from "node:buffer";
 import { JuteWriter } from "../../protocol/jute-writer.ts";
 import { BackupRejectedError, damaged, isRejection } from "../backup-rejected-error.ts";
 import { FIELD_BYTES_MAX } from "../snapshot-stream.ts";
-import { ByteStream, type Chunks, int32 } from "./byte-stream.ts";
+import { ByteStream, type Chunks, copyInChunks, int32 } from "./byte-stream.ts";
 
 /** Txns in log order, encoded as in the log. The bytes of one are valid until the next is requested. */
 export type Txns = AsyncIterable<Uint8Array>;
@@ -19,7 +19,7 @@ export async function* encodeTxns(txns: Txns): Chunks {
   for await (const txn of txns) {
     out.writeBuffer(txn);
     if (out.length < BATCH_BYTES) continue;
-    yield Buffer.from(out.bytes());
+    yield* copyInChunks(out.bytes());
     out.reset();
   }
   out.writeInt(END);
