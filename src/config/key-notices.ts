@@ -2,6 +2,7 @@ import type { ConfigNotice } from "./config.ts";
 import { showHidden } from "./config-error.ts";
 import { JVM_TLS_PROPERTIES } from "./jvm-tls.ts";
 import { isFamilyKey, isSilentKey, nearestKey } from "./known-keys.ts";
+import { withoutValue } from "./mistyped-flags.ts";
 import { isEnsembleKey, placeOf } from "./option-reader.ts";
 import { allOptions } from "./schema.ts";
 import type { FileSettings, Setting } from "./settings.ts";
@@ -32,7 +33,7 @@ export function noticesAboutNoEffect(settings: FileSettings, properties: readonl
     ...[...settings.keys()].filter((key) => idleKeys.has(key) || isSilentKey(key)),
     ...properties
       .filter((name) => !readProperties.has(name) && !isFamilyKey(name.replace(/^zookeeper\./, "")))
-      .map((name) => `-D${name}`),
+      .map((name) => withoutValue(`-D${name}`)),
   ];
   if (names.length === 0) return [];
   return [

@@ -64,3 +64,11 @@ export function checkFlags(all: readonly string[]): CheckedFlags {
   }
   return { words, problems: [...reasons].map((reason) => ({ reason, advice: ADVICE })) };
 }
+
+/**
+ * Returns a flag as the log may show it. An agent's options can contain a password. So can a property's value, also if
+ * it follows a colon, or if the property is joined to another flag.
+ */
+export function withoutValue(flag: string): string {
+  return flag.replace(/^(-\w*agent\w*:[^=]*(?==)|.*?-D[^=:]*(?=[=:])).*/s, "$1");
+}

@@ -51,6 +51,16 @@ test.each([
 });
 
 test.each([
+  ["-Dssl.keyStore.password:s3cr3t", "-Dssl.keyStore.password"],
+  ["-Dzookeeper.DigestAuthenticationProvider.superDigest:super:s3cr3t", "superDigest"],
+  ["-XX:+UseG1GC-Dssl.keyStore.password=s3cr3t", "-XX:+UseG1GC-Dssl.keyStore.password"],
+])("the notice on the ignored flag %j shows only its name", (flag, name) => {
+  const messages = load(flag).notices.map(({ message }) => message);
+  expect(messages.join()).toContain(name);
+  expect(messages.join()).not.toContain("s3cr3t");
+});
+
+test.each([
   "-Xmx1024m -Xms1024m -Dzookeeper.electionPortBindRetry=0 -Dcom.sun.management.jmxremote",
   "-server -verbose:gc -Xloggc:/var/log/zookeeper/gc.log-202701 -XX:+PrintGCDetails -XX:-DisableExplicitGC",
   "-Xlog:gc*:file=/var/log/zk-DC1.log:time:filecount=5 -XX:OnOutOfMemoryError=/bin/restart",
