@@ -7,7 +7,9 @@ import {
 import { type FindCriteria, type FoundZnode, findZnodes, type SearchOptions } from "../../actions/find.ts";
 import { counted, shellWord } from "../../base/text.ts";
 import type { Denied } from "../../protocol/children-scan.ts";
+import { commandLine } from "../frame/command-hint.ts";
 import { confirm, type Prompt } from "../frame/confirmation.ts";
+import type { ConnectionFlags } from "../frame/flags.ts";
 import { withProgressBar } from "../print/progress-bar.ts";
 import type { ViewContext } from "./view-context.ts";
 
@@ -18,7 +20,7 @@ const KEPT: Readonly<Record<keyof DeletionPlan["kept"], string>> = {
   parent: "with children that stay",
 };
 
-export interface DeleteFoundFlags {
+export interface DeleteFoundFlags extends ConnectionFlags {
   readonly dryRun?: boolean;
   readonly yes?: boolean;
   readonly rate?: number;
@@ -56,9 +58,10 @@ export async function showFound(
 export async function deleteFound(
   root: string,
   criteria: FindCriteria,
-  { dryRun = false, yes, rate = DEFAULT_ZNODES_PER_SECOND }: DeleteFoundFlags,
+  flags: DeleteFoundFlags,
   context: DeletionContext,
 ): Promise<Denied> {
+  const { dryRun = false, yes, rate = DEFAULT_ZNODES_PER_SECOND } = flags;
   const { client, signal, isJson, out, emit, onUndated } = context;
   const plan = await withProgressBar("Searching", isJson, (onProgress) =>
     planDeletion(client, root, criteria, { signal, onProgress, onUndated }),
@@ -74,7 +77,7 @@ export async function deleteFound(
   context.deferTermination();
   let undo: string | undefined;
   const onDeleted = (zxid: string): void => {
-    undo ??= `menagerie undo ${zxid} ${shellWord(root)}`;
+    undo ??= commandLine(`undo ${zxid} ${shellWord(root)}`, flags);
   };
   const deleted = await withProgressBar("Deleting", isJson, (onProgress) =>
     applyDeletion(client, plan, { signal, onProgress, onDeleted, znodesPerSecond: rate }),

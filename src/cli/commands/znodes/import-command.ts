@@ -16,6 +16,7 @@ import {
   readDirectory,
 } from "../../directory/read-directory.ts";
 import { CliError, CliExit } from "../../frame/cli-error.ts";
+import { commandLine } from "../../frame/command-hint.ts";
 import { confirm } from "../../frame/confirmation.ts";
 import type { Invocation } from "../../frame/definition.ts";
 import { checkPath } from "../../frame/path-check.ts";
@@ -90,7 +91,7 @@ export async function importCommand(invocation: Invocation<ImportCommandFlags>):
         context.deferTermination();
       },
       onApplied(target) {
-        undo = `menagerie ${undoArguments(target)}`;
+        undo = commandLine(undoArguments(target)!, flags);
       },
     };
     const result = await runImport("import", source, request, context);

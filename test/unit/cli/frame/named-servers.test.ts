@@ -54,7 +54,7 @@ test("a suggested command repeats every connection flag except a password", () =
     auth: ["u:secret"],
   };
   expect(commandHint("To look", ["ls"], flags)).toBe(
-    "To look, run with your --auth: menagerie ls --server s --ca 'a b' --cert c --key k --client-configuration p --auth-file f --tls",
+    "To look, run: menagerie ls --server s --tls --ca 'a b' --cert c --key k --client-configuration p --auth USER:PASSWORD --auth-file f",
   );
 });
 
