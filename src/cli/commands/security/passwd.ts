@@ -47,6 +47,7 @@ export async function passwd(
       if (!isKnown) return rejected(`${file} has no user ${user}`, ExitCode.unexpected);
       replace(file, withoutPassword(old, user, CLIENT_REALM));
       output.out(`${user} is no longer in ${file}\n`);
+      output.err(`${user} can still log in at each server until it has this file and has been restarted.\n`);
       return ExitCode.ok;
     }
     const problem = nameProblem(user);
@@ -58,6 +59,8 @@ export async function passwd(
     const secret = hashed(user, password.reveal());
     replace(file, withPassword(read(file), { user, realm: CLIENT_REALM, secret }));
     output.out(isKnown ? `${user} has a new password in ${file}\n` : `${user} is in ${file} now\n`);
+    if (isKnown)
+      output.err("The old password works at each server until it has this file and has been restarted.\n");
     return ExitCode.ok;
   } catch (error) {
     if (error instanceof FileSyntaxError) return rejected(`${file} line ${error.line}: ${error.message}`);
