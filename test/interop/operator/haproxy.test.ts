@@ -35,6 +35,7 @@ test("the guide's HAProxy sends no client to a member that drains", { timeout: T
     member.configure({ maxClientCnxns: 0, maxSessionTimeout: TIMEOUT_MS });
   await ensemble.startAll();
   const { production } = ensemble;
+  await production.asAdmin("rule", "add", "identity", "x509:haproxy", "block");
   await production.asAdmin("certs", "client", "haproxy", "--dir", production.directory);
   const balancer = { host: "127.0.0.1", port: await freePort() };
   const guide = readFileSync(join(REPOSITORY, "docs/guides/ensemble.md"), "utf8");
