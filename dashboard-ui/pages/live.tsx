@@ -138,10 +138,7 @@ function LiveFeed({ session }: { session: string }) {
         {({ total, gapTime, hidesOlder }) => (
           <>
             {hidesOlder && (
-              <p class="hint">
-                Older changes are not shown. To see them, sign in as an administrator, or set
-                history.admitAllClients=true on the servers.
-              </p>
+              <p class="hint">Older changes are not shown. To see them, sign in as an administrator.</p>
             )}
             {gapTime && (
               <Notice tone="warn">{`Changes before ${timeOfDay(gapTime)} may be missing: they arrived too fast, the server restarted, or the page was hidden.`}</Notice>

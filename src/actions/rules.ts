@@ -28,6 +28,8 @@ const NEEDS_ADMINISTRATOR =
 const NEEDS_LEADER =
   "The leader is an Apache server, and does not let you store this change. Make a Menagerie " +
   "server the leader, or log in as a super user.";
+const UNKNOWN_TO_LEADER =
+  "Nothing was changed, because the leader has rejected this rule. If it runs an earlier release, upgrade it first.";
 
 /** The report of the client's server. Undefined if that server does not know rules. @throws ActionError */
 export async function readRules(client: Client): Promise<RulesReport | undefined> {
@@ -96,7 +98,10 @@ export async function addRule(
     const create = op.create(`${RULES_PATH}/${RULE_PREFIX}`, { data, acl, mode: "persistent-sequential" });
     const results = await client
       .multi(replaced === undefined ? [create] : [op.delete(replaced.znode!), create])
-      .catch((error) => Promise.reject(replaced && isCode(error, "NONODE") ? noRule(replaced.id) : error));
+      .catch((error) => {
+        if (isCode(error, "BADARGUMENTS")) throw new ActionError(UNKNOWN_TO_LEADER, "BADARGUMENTS");
+        throw replaced && isCode(error, "NONODE") ? noRule(replaced.id) : error;
+      });
     return String(Number((results.at(-1) as { path: string }).path.slice(-10)));
   });
 }
@@ -136,9 +141,22 @@ export function storedRule({ rules }: RulesReport, id: string): RuleStatus {
 export function ruleWarnings(reports: readonly RulesReport[], id?: string): string[] {
   return [
     ...new Set(reports.flatMap(({ warnings }) => warnings)),
+    ...unparsed(reports),
     ...unmatched(reports, id),
     ...overlaps(reports[0]!.rules, id),
   ];
+}
+
+/** The members of an earlier release, which ignore a rule that the others apply. */
+function unparsed(reports: readonly RulesReport[]): string[] {
+  const valid = new Set(
+    reports.flatMap(({ rules }) => rules.flatMap(({ id, problem }) => (problem ? [] : id))),
+  );
+  return reports.flatMap(({ serverId, rules }) =>
+    rules
+      .filter(({ id, problem }) => problem !== undefined && valid.has(id))
+      .map(({ id }) => `Rule ${id} has no effect on server ${serverId} until you upgrade that server.`),
+  );
 }
 
 /** Selectors are compared literally, so a misspelt rule is valid, and leaves open what it was meant to close. */
@@ -186,7 +204,8 @@ export function mergeReports(reports: readonly RulesReport[]): RuleStatus[] {
     const count = all.reduce((sum, each) => sum + each.count, 0);
     const selectsNothing = all.every((each) => each.selectsNothing) || undefined;
     return {
-      ...rule,
+      // During an upgrade, only some members may be able to parse a rule.
+      ...(all.find(({ problem }) => problem === undefined) ?? rule),
       selectsNothing,
       connected: undefined,
       count,

@@ -3,6 +3,7 @@ import { isMasked } from "./acl-entry.ts";
 import { AclRounds, type AclTarget, type RejectedAcl } from "./acl-rounds.ts";
 import { ActionError, type UndoTarget } from "./action-error.ts";
 import { isExported } from "./export/export.ts";
+import { inspect } from "./inspect.ts";
 import { type ActionOptions, asOneOperation, trackWrites } from "./operation.ts";
 import { checkRules, Permissions } from "./permissions.ts";
 import { pacedWalk, type WidthLimit } from "./walk/paced-walk.ts";
@@ -16,6 +17,15 @@ export interface AclPlanOptions extends ActionOptions {
   /** Leaves it to the writes to find the znodes whose ACL the caller may not change. */
   readonly partial?: boolean | undefined;
   readonly width?: WidthLimit;
+}
+
+/** What an ACL cannot hide while any client can make itself an administrator. */
+const OPEN_ROOT_WARNING =
+  "There is no administrator, so any client can still read the earlier values, and the present ones in a backup. To end that, run `menagerie init-admin USER`.";
+
+/** The warning for an ACL that restricts reading, unless the server has an administrator or is Apache's. */
+export async function openRootWarning(client: Client): Promise<string | undefined> {
+  return (await inspect(client, "root", "/"))?.isOpen ? OPEN_ROOT_WARNING : undefined;
 }
 
 /** The sizes of MD5, SHA-1 and the variants of SHA-2 and SHA-3. */

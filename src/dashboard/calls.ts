@@ -1,6 +1,7 @@
 import { clientTarget } from "../actions/import/client-target.ts";
 import { mark } from "../actions/operation.ts";
 import { removeRules } from "../actions/rules.ts";
+import { openRootWarning } from "../actions/set-acl.ts";
 import { measureUsage } from "../actions/usage.ts";
 import { wallMs } from "../base/real-time.ts";
 import { MENAGERIE_VERSION } from "../base/version.ts";
@@ -136,6 +137,7 @@ export const CALLS: { readonly [Name in keyof Responses]: (call: PageCall) => Pr
   znode: async ({ client, validate }) => readZnode(await client(), validate(ARGUMENTS.path).path),
   count: async ({ client, validate }) => (await client()).countDescendants(validate(ARGUMENTS.path).path),
   quota: async ({ client, validate }) => readQuota(await client(), validate(ARGUMENTS.path).path),
+  aclWarning: async ({ client }) => (await openRootWarning(await client())) ?? null,
   async history({ client, validate }) {
     const { path, to } = validate(ARGUMENTS.history);
     return readStops(await client(), path, to);

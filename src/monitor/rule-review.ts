@@ -76,8 +76,9 @@ export function unknownClients(
   replaced?: RuleStatus,
 ): string[] {
   const statuses = reports.flatMap(({ rules }) => rules.filter((rule) => rule.id === id));
-  if (statuses[0]?.effect !== "restrict") return [];
-  const rule = parsed(statuses[0]);
+  const status = statuses.find(({ effect }) => effect === "restrict" || effect === "history");
+  if (status === undefined) return [];
+  const rule = parsed(status);
   const known = [
     ...statuses.flatMap(({ connected }) => connected ?? []),
     ...(replaced !== undefined && isEnforcedRestriction(replaced) ? clientsOf(parsed(replaced)) : []),
@@ -94,19 +95,27 @@ export function unknownClients(
 }
 
 /**
- * Only the present rules govern earlier values, so the data of a deleted subtree outlives its protection. Returns a
- * sentence if a removed rule has hidden history that the servers now show.
+ * Only the present rules govern earlier values. Returns a sentence for each rule with `history=` whose clients may now
+ * see a period that a removed rule has hidden from them.
+ *
+ * @param rules those that remain
+ * @param replacement the rule that was added in the same txn. With `read=`, it starts the history of its subtree anew.
  */
-export function openedHistory(removed: RuleStatus, reports: readonly RulesReport[]): string[] {
-  if (!isEnforcedRestriction(removed) || reports.every((report) => report.historyNeedsAdministrator))
-    return [];
+export function openedHistory(
+  removed: RuleStatus,
+  rules: readonly RuleStatus[],
+  replacement?: RuleStatus,
+): string[] {
+  if (!isEnforcedRestriction(removed)) return [];
   const { name, readers } = parsed(removed);
-  const remaining = reports[0]!.rules.filter(isEnforcedRestriction).map(parsed);
-  if (readers === undefined || remaining.some((rule) => rule.readers && isInSubtree(name, rule.name)))
-    return [];
-  return [
-    `Rule ${removed.id} also hid the history of ${name}, including its deleted znodes. Every client can now read those earlier values, unless an ACL or another rule hides them. To keep them private, add a rule for that subtree with read=nobody, or remove history.admitAllClients from the servers.`,
-  ];
+  const next = replacement && isEnforcedRestriction(replacement) ? parsed(replacement) : undefined;
+  if (readers === undefined || (next?.readers !== undefined && isInSubtree(name, next.name))) return [];
+  const grants = rules.filter(({ effect, reportOnly }) => effect === "history" && reportOnly !== true);
+  return grants.flatMap((status) => {
+    const grant = parsed(status);
+    if (!isInSubtree(name, grant.name) && !isInSubtree(grant.name, name)) return [];
+    return `Rule ${removed.id} also hid earlier values of ${name}, including its deleted znodes. The clients of rule ${status.id} can now read those since that rule was added. To keep them private, replace rule ${status.id} with an equal one, which starts their history anew.`;
+  });
 }
 
 function isEnforcedRestriction({ effect, reportOnly }: RuleStatus): boolean {
@@ -118,8 +127,8 @@ function parsed({ rule, source }: RuleStatus): Rule {
 }
 
 /** The readers include the writers. */
-function clientsOf({ readers, writers }: Rule): string[] {
-  return [...new Set(readers ?? writers)];
+function clientsOf({ readers, writers, historyReaders }: Rule): string[] {
+  return [...new Set(readers ?? writers ?? historyReaders)];
 }
 
 function withoutHash(client: string): string {

@@ -77,8 +77,15 @@ export interface ChangeLine extends BeforeAndAfter {
   /** The names and addresses under which the audit trail has seen the session. Absent if it has not seen it. */
   readonly users?: readonly string[];
   readonly addresses?: readonly string[];
+  /** Replaces `addresses` for a caller that has its history from a rule. */
+  readonly hidesAddresses?: true;
   /** The name that the client has given itself. Anybody can claim any name. */
   readonly clientName?: string;
+}
+
+/** Whether a client has made the change, and the queried server does not know which. */
+export function lacksAuthor(line: HistoryLine): line is ChangeLine & { readonly addresses?: readonly [] } {
+  return line.type === "change" && line.session !== "0x0" && !line.addresses?.length && !line.hidesAddresses;
 }
 
 /** One operation of an undo. `before` is the znode as it is now. */
@@ -103,6 +110,8 @@ export interface PartNote {
   readonly text: string;
   /** The subtree for which the same query plans the whole operation. */
   readonly operationPath: string;
+  /** Set if the caller has no history of that subtree. */
+  readonly needsAdministrator?: true;
 }
 
 /** The zxids that a result covers. `fromTime` is absent if that txn is not in the log. */

@@ -5,11 +5,14 @@
 export const INSPECTIONS = {
   znode: ".menagerie-inspect-znode",
   policies: ".menagerie-inspect-policies",
+  root: ".menagerie-inspect-root",
 } as const;
 
 export interface Inspections {
   readonly znode: ZnodeInspection;
   readonly policies: readonly SubtreePolicy[];
+  /** The same for every path: whether any client may change the ACL of the server's `/`. */
+  readonly root: { readonly isOpen: boolean };
 }
 
 export interface ZnodeInspection {

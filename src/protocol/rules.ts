@@ -39,7 +39,7 @@ export interface StoredRule {
   readonly comment?: string | undefined;
 }
 
-export type RuleEffect = "limit" | "block" | "restrict";
+export type RuleEffect = "limit" | "block" | "restrict" | "history";
 
 /** The requests of one client that a rule has delayed or rejected, or would have in report-only mode. */
 export interface RuleClient {
@@ -83,8 +83,6 @@ export interface RulesReport {
   /** The znodes of the rules that have expired. */
   readonly expired: readonly string[];
   readonly authorities: RuleAuthorities;
-  /** False if the server has `history.admitAllClients`. */
-  readonly historyNeedsAdministrator: boolean;
   /** The ways in which a client escapes the rules or could remove them, as sentences. */
   readonly warnings: readonly string[];
 }

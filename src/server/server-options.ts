@@ -21,7 +21,6 @@ export function serverOptionsOf(config: Config): ServerOptions {
     upgradesLocalSessions: false,
     auditEnabled: config.audit.isEnabled,
     recordsClients: config.audit.recordsClients,
-    showsHistoryToAll: config.audit.showsHistoryToAll,
     initialAdministrator: config.admin.initialAdministrator ?? undefined,
     auth: authOptionsOf(config),
     limits: requests,

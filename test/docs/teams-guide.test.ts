@@ -82,6 +82,29 @@ class Reader {
     await this.check();
   }
 
+  async succeed(name: string, line: string): Promise<void> {
+    expect(await runMenagerie(line.split(" "), { variables: this.variablesOf(name) })).toMatchObject({
+      code: 0,
+    });
+  }
+
+  async undoOwnDeletion({ name, root, zk }: Tenant): Promise<void> {
+    const path = `${root}/mistake-of-${name}`;
+    await zk.create(`${path}/config`, { data: "needed", parents: true });
+    await zk.deleteAll(path);
+    await this.succeed(name, `undo ${path} --yes`);
+    await zk.sync(path);
+    expect(Buffer.from((await zk.get(`${path}/config`)).data!).toString()).toBe("needed");
+  }
+
+  /** All that history and the feed show a team of a subtree, since before the first write of any team. */
+  async pastOf(tenant: Tenant, path: string): Promise<string> {
+    const variables = this.variablesOf(tenant.name);
+    const lines = [`history ${path} -R`, `diff ${path} --from ${this.#since}`, `undo ${path} --dry-run`];
+    const results = await Promise.all(lines.map((line) => runMenagerie(line.split(" "), { variables })));
+    return JSON.stringify([results, await feedOf(tenant, this.#since!)]);
+  }
+
   async check(): Promise<void> {
     for (const tenant of this.tenants) {
       const { zk, root } = tenant;
@@ -108,7 +131,14 @@ class Reader {
       ["dump", "watches_by_path"].map((each) => this.#adminCommand(name, each)),
     );
     expect(listings[0]).toContain(`${root}/private-lock`);
-    const seen = JSON.stringify([sessions, history, feed, listings, await run("export /teams")]);
+    const seen = JSON.stringify([
+      sessions,
+      history,
+      feed,
+      listings,
+      await run("export /teams"),
+      await run(`history ${root} -R`),
+    ]);
     const secrets = [
       `${other}/`,
       `private-${other.split("/").at(-1)}`,
@@ -192,7 +222,13 @@ test("no team can read, write or exhaust another's data after any step of the gu
   };
 
   // Until the teams get their certificates, no port admits them.
-  for (const command of ["setAcl /", "rule add subtree /teams/billing", "setquota", "certs client search"])
+  for (const command of [
+    "setAcl /",
+    "read=x509:billing",
+    "history=x509:billing",
+    "setquota",
+    "certs client search",
+  ])
     await reader.follow(command);
   const [old, search] = [await reader.admit("billing"), await reader.admit("search")];
   await reader.check();
@@ -204,6 +240,8 @@ test("no team can read, write or exhaust another's data after any step of the gu
     ["stop its process"],
   ]);
 
+  await reader.undoOwnDeletion(old);
+
   await whileWriting(old, () => reader.follow("rule replace 2"));
   const billing = await reader.admit("billing-2", "billing");
   await reader.check();
@@ -211,6 +249,13 @@ test("no team can read, write or exhaust another's data after any step of the gu
   await whileWriting(billing, () => reader.follow("certs revoke billing"));
   await until("the old certificate is rejected", () => old.zk.server === undefined, 60_000);
   await old.zk.close({ session: "keep" });
+
+  await reader.undoOwnDeletion(billing);
+  // The administrator moves a znode from one team to the other.
+  await search.zk.create(`${search.root}/moved`, { data: "private-search-before-the-move" });
+  await search.zk.set(`${search.root}/moved`, "handed over");
+  await reader.succeed("admin", `move ${search.root}/moved ${billing.root}/moved --widen-acls`);
+  await reader.check();
 
   await reader.follow("menagerie backup");
   await billing.zk.delete(`${billing.root}/private-db`);
@@ -227,6 +272,14 @@ test("no team can read, write or exhaust another's data after any step of the gu
   await search.zk.close({ session: "keep" });
   expect((await billing.zk.children("/teams")).children).toEqual(["billing"]);
   expect(reader.blocks).toEqual([]);
+
+  // The path of the team that has left goes to the other one.
+  await reader.succeed("admin", "rule add subtree /teams/search history=x509:billing-2");
+  await reader.succeed("admin", "rule replace 9 subtree /teams/search read=x509:billing-2");
+  await reader.succeed("admin", "create /teams/search new-owner");
+  const seen = await reader.pastOf(billing, "/teams/search");
+  expect(seen).toContain("new-owner");
+  expect(seen).not.toContain("private-search");
 });
 
 /** Fails if one of the team's writes fails during a step. */

@@ -6,6 +6,7 @@ import { Check } from "../../components/controls.tsx";
 import { Dialog } from "../../components/dialog.tsx";
 import { Notice } from "../../components/states.tsx";
 import { call, runOperation } from "../../state/api.ts";
+import { ONCE, usePoll } from "../../state/use-poll.ts";
 import { plural } from "../../values/format.ts";
 import { AclField, entriesOf, rowsOf } from "./acl-field.tsx";
 import { Omissions } from "./omissions.tsx";
@@ -17,6 +18,8 @@ export function AclDialog({ path, znode: { acl, stat }, onClose }: ZnodeDialogPr
   const isRecursive = useSignal(false);
   const progress = useSignal<AclProgress>({ changed: 0, failed: 0, examples: [] });
   const isDone = useSignal(false);
+  const warning = usePoll(() => call("aclWarning"), ONCE, []).value;
+  const letsAllRead = rows.value.some(({ scheme, perms }) => scheme === "world" && perms.includes("r"));
   const save = async (stop: AbortSignal) => {
     const request = { path, czxid: stat.czxid, version: stat.aversion, acl: entriesOf(rows.value) };
     if (!isRecursive.value) await call("setAcl", request);
@@ -53,6 +56,7 @@ export function AclDialog({ path, znode: { acl, stat }, onClose }: ZnodeDialogPr
       {!rows.value.some(({ perms }) => perms.includes("a")) && (
         <Notice tone="warn">No entry has Admin, so only the super user could change this ACL again.</Notice>
       )}
+      {warning && !letsAllRead && <Notice tone="warn">{warning}</Notice>}
       {changed > 0 && <p class="hint">{plural(changed, "ACL")} changed</p>}
       {failed > 0 && (
         <>

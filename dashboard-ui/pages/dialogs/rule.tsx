@@ -15,6 +15,7 @@ const EXAMPLES = [
   ["identity sasl:batch block", "blocks a client"],
   ["subtree /kafka write=x509:CN=kafka", "lets only kafka write there"],
   ["subtree /secrets read=sasl:vault", "lets only vault read and write there"],
+  ["subtree /secrets history=sasl:vault", "admits vault to history and undo there"],
 ] as const;
 
 /** Once a rule has been rejected because it would lock clients out, the visitor can confirm that for this very rule. */
@@ -110,10 +111,10 @@ export function ChangeRuleDialog(props: { change: "Enforce" | "Remove"; rule: Ru
       {change === "Enforce" && rule.count > 0 && (
         <Notice tone="warn">{`It has matched ${plural(rule.count, "request")} so far. Such requests will be delayed or rejected.`}</Notice>
       )}
-      {change === "Remove" && !rule.reportOnly && rule.rule.includes(" read=") && (
+      {change === "Remove" && !rule.reportOnly && /^subtree \S+ (block$|.*\bread=)/.test(rule.rule) && (
         <Notice tone="warn">
-          It also hides the history of its subtree, including deleted znodes. With history.admitAllClients,
-          removing it shows those earlier values to every client that their ACLs admit.
+          It also hides the history of its subtree, including deleted znodes. Removing it shows those earlier
+          values to the clients that a rule with history= admits there.
         </Notice>
       )}
       {consent.checkbox}

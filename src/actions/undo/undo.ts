@@ -1,7 +1,7 @@
 import { IN_FLIGHT_MAX, inParallel } from "../../base/concurrency.ts";
 import { type Client, KeeperError } from "../../client/index.ts";
 import { counterOf, trailingSequence } from "../../protocol/counter-marker.ts";
-import type { HistoryLine, RangeLine, StepLine } from "../../protocol/history.ts";
+import type { HistoryLine, PartNote, RangeLine, StepLine } from "../../protocol/history.ts";
 import { ActionError, PostconditionError } from "../action-error.ts";
 import { statOf } from "../sequence-counter.ts";
 import { absence } from "../walk/paced-walk.ts";
@@ -20,6 +20,8 @@ export interface UndoPlan {
   readonly range: RangeLine | undefined;
   /** Set if the plan covers only a part of its operation: the subtree that has all of it. */
   readonly operationPath?: string | undefined;
+  /** Whether only an administrator can undo that subtree. */
+  readonly needsAdministrator?: boolean | undefined;
 }
 
 export interface UndoOptions {
@@ -56,13 +58,13 @@ export async function planUndo(
   const counters = new Map<string, number>();
   const counts = { create: 0, delete: 0, setData: 0, setACL: 0, conflict: 0, skipped: 0, hidden: 0 };
   let range: RangeLine | undefined;
-  let operationPath: string | undefined;
+  let part: PartNote | undefined;
   for await (const line of client ? checkParents(lines, client, isOperation) : lines) {
     if (line.type === "step") steps.push(line);
     const kind = line.type === "step" ? line.op : line.type;
     if (kind in counts) counts[kind as keyof typeof counts]++;
     if (line.type === "range") range = line;
-    if ("operationPath" in line) operationPath = line.operationPath;
+    if ("operationPath" in line) part = line;
     // Several picked deletions may each have removed the znode, with another counter.
     if ("counter" in line) counters.set(line.path, Math.max(line.counter, counters.get(line.path) ?? 0));
     else onLine(line);
@@ -77,7 +79,9 @@ export async function planUndo(
     },
     IN_FLIGHT_MAX,
   );
-  return { steps, counts, counters, schedule: scheduleUndo(steps, counters), range, operationPath };
+  const { operationPath, needsAdministrator } = part ?? {};
+  const schedule = scheduleUndo(steps, counters);
+  return { steps, counts, counters, schedule, range, operationPath, needsAdministrator };
 }
 
 /** Makes the checks of {@link applyUndo}, and changes no znode. `rejection` is the code with which it would fail. */

@@ -24,8 +24,8 @@ const add = defineCommand<RuleFlags>({
   details:
     "A rule is a selector (identity NAME, address RANGE, session ID or subtree PATH) and an effect: limits " +
     "(requests=N, bytes=N, watches=N, ephemerals=N), the word block, or for a subtree one write=CLIENT or " +
-    "read=CLIENT for each client that keeps its access. A client is x509:NAME, sasl:NAME, digest:USER:HASH, " +
-    "ip:RANGE or nobody.",
+    "read=CLIENT for each client that keeps its access. A rule of its own with history=CLIENT admits a client to " +
+    "history and undo in a subtree. A client is x509:NAME, sasl:NAME, digest:USER:HASH, ip:RANGE or nobody.",
   args: [{ syntax: "<rule...>", description: "the selector and the effect" }],
   flags: [
     { syntax: "--report-only", description: "only count and name what the rule would delay or reject" },

@@ -42,8 +42,6 @@ export interface ServerOptions {
   readonly auditEnabled: boolean;
   /** `history.recordClients`: without `auditEnabled`, it emits one audit event for each successful write, with no path. */
   readonly recordsClients?: boolean;
-  /** `history.admitAllClients`, which the report of the rules states. */
-  readonly showsHistoryToAll?: boolean;
   /**
    * `admin.initialAdministrator`: the certificate subject that the first txn adds to the ACL of `/`. It also reserves
    * the quotas for administrators.

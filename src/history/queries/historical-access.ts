@@ -11,20 +11,26 @@ import type { Archive } from "../replay/archive.ts";
 /** Applies a viewer's {@link ReadPolicy} to one query, with the ACLs that the logs have for its scope. */
 export class HistoricalAccess {
   readonly #viewer: ReadPolicy | undefined;
+  readonly #isGranted: boolean;
   readonly #later = new LastAcls();
 
-  private constructor(viewer: ReadPolicy | undefined) {
+  private constructor(viewer: ReadPolicy | undefined, isGranted: boolean) {
     this.#viewer = viewer;
+    this.#isGranted = isGranted;
   }
 
-  /** Prepares for queries from `from` onwards. Without a viewer, everything may be read. */
+  /**
+   * Prepares for queries from `from` onwards. Without a viewer, everything may be read.
+   * @param isGranted whether the viewer has only the history that rules grant it
+   */
   static async of(
     viewer: ReadPolicy | undefined,
     archive: Archive,
     scope: Scope,
     from: Zxid,
+    isGranted = false,
   ): Promise<HistoricalAccess> {
-    const access = new HistoricalAccess(viewer);
+    const access = new HistoricalAccess(viewer, isGranted);
     if (viewer === undefined) return access;
     for await (const change of aclChangesAfter(archive, from)) {
       // An ACL that allows reading matters only after one that does not. Leaving it out saves memory.
@@ -34,10 +40,12 @@ export class HistoricalAccess {
     return access;
   }
 
-  /** Whether the ACLs let the viewer read a znode that had this ACL at `zxid`. */
+  /** Whether the ACLs and the rules let the viewer read a znode that had this ACL at `zxid`. */
   mayRead(path: string, acl: readonly ACL[] | null, zxid: Zxid): boolean {
     const viewer = this.#viewer;
     if (viewer === undefined) return true;
+    // A part of the scope may have a newer rule of its own, and a grant may end while the query runs.
+    if (this.#isGranted && zxid < (viewer.historyStart(path) ?? Infinity)) return false;
     return viewer.mayRead(path, acl, zxid, this.#later) && !viewer.isHiddenByAncestor(path);
   }
 

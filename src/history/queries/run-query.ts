@@ -20,6 +20,7 @@ import { heldFor } from "../replay/replay.ts";
 import { ChangeList } from "./changes.ts";
 import { checkQuery } from "./check-query.ts";
 import { type Focus, focusOnOperation } from "./focus.ts";
+import { grantedStart, rejectBefore } from "./granted-history.ts";
 import { HistoricalAccess } from "./historical-access.ts";
 import { changedByOthers, operationOf, widerPathOf } from "./operation.ts";
 import { CHANGED_PATHS_MAX, focusOnDifferences, focusOnUndo } from "./period.ts";
@@ -33,6 +34,8 @@ export interface QueryOptions {
   readonly reader: HistoryReader;
   /** Absent for a caller that reads the files directly, and so is not subject to ACLs. */
   readonly viewer?: ReadPolicy | undefined;
+  /** Whether the viewer has only the history that rules with `history=` grant it. */
+  readonly isGranted?: boolean;
   readonly findActor: FindActor;
   readonly nowMs: number;
   readonly nextTurn: () => Promise<void>;
@@ -57,6 +60,7 @@ export async function* runQuery(provided: HistoryQuery, options: QueryOptions): 
   const {
     reader,
     viewer,
+    isGranted = false,
     findActor,
     nowMs,
     nextTurn,
@@ -65,10 +69,13 @@ export async function* runQuery(provided: HistoryQuery, options: QueryOptions): 
   } = options;
   viewer?.countRequest("history", path);
   if (viewer?.rulesAllow(path) === false) throw new HistoryError("NOAUTH", deniedByRule(path));
+  const start = viewer && isGranted ? grantedStart(viewer, path) : ZXID_ZERO;
   const archive = await reader.open(Math.floor(bytesMax / COPIES[queryType]));
   const notes: string[] = [];
   const scope: Scope = { path, depth: depth < 0 ? Infinity : depth };
   let { from, to } = await rangeOf(query, scope, archive, nowMs, notes);
+  if (queryType === "changes") from = Math.max(from, start) as Zxid;
+  rejectBefore(start, Math.min(from, to), path);
   let focus: Focus | undefined;
   const planNotes: HistoryLine[] = [];
   if (query.zxid !== undefined) {
@@ -76,20 +83,29 @@ export async function* runQuery(provided: HistoryQuery, options: QueryOptions): 
     const { first, last, txns, changed } = operation;
     const operationPath = changed && widerPathOf(changed, scope);
     if (operationPath !== undefined) {
-      const text = `The plan reverts only a part of the operation. To revert all of it, undo ${zxidText(to)} for the subtree ${operationPath}`;
-      planNotes.push({ type: "note", text, operationPath });
+      const needsAdministrator =
+        (isGranted && viewer?.historyStart(operationPath) === undefined) || undefined;
+      const step = needsAdministrator ? "ask an administrator to undo" : "undo";
+      const text = `The plan reverts only a part of the operation. To revert all of it, ${step} ${zxidText(to)} for the subtree ${operationPath}`;
+      planNotes.push({
+        type: "note",
+        text,
+        operationPath,
+        ...(needsAdministrator && { needsAdministrator }),
+      });
     } else if (txns > 1) {
       const text = `${zxidText(to)} is one of ${txns} txns of one operation, from ${zxidText(first)} to ${zxidText(last)}. The plan reverts them together`;
       planNotes.push({ type: "note", text });
     }
     from = (first - 1) as Zxid;
     to = last;
+    rejectBefore(start, from, path);
     const shared = await changedByOthers(archive, operation);
     if (changed?.areSubtrees && [...shared].some((each) => isInScope(scope, each)))
       planNotes.push({ type: "note", text: SHARED_NOTE });
     focus = changed && focusOnOperation(scope, changed, changed.areSubtrees ? new Set() : shared);
   }
-  const access = await HistoricalAccess.of(viewer, archive, scope, Math.min(from, to) as Zxid);
+  const access = await HistoricalAccess.of(viewer, archive, scope, Math.min(from, to) as Zxid, isGranted);
   const context: QueryContext = {
     archive,
     scope,

@@ -1,7 +1,7 @@
 import type { MemberCalls } from "../../admin/http/member-calls.ts";
 import type { Author } from "../../admin/insights.ts";
 import type { Clock } from "../../base/ports.ts";
-import type { ChangeLine, HistoryLine } from "../../protocol/history.ts";
+import { type ChangeLine, type HistoryLine, lacksAuthor } from "../../protocol/history.ts";
 
 /** Lines are held back for one lookup until there are this many, or they have this much data. */
 const BATCH_LINES = 100;
@@ -64,8 +64,4 @@ export class RemoteAuthors {
     });
     return Object.assign({}, ...(await Promise.all(responses)));
   }
-}
-
-function lacksAuthor(line: HistoryLine): line is ChangeLine {
-  return line.type === "change" && line.session !== "0x0" && !line.addresses?.length;
 }

@@ -317,6 +317,7 @@ describe("a tree of 300 children", () => {
     addresses: () => has(call("addresses", { ids: [session()] }), "127.0.0.1"),
     watchers: () => has(call("watchers", { path: PATH }), session()),
     traffic: () => call("traffic"),
+    aclWarning: () => call("aclWarning"),
     applications: () => has(pieces("applications", { path: "/" }), QUEUE),
     applicationsAt: () => has(call("applicationsAt", { path: QUEUE }), VALUE_START),
     deadLetters: () => has(call("deadLetters", { path: QUEUE }), VALUE_START),

@@ -1,123 +1,76 @@
-// Who gets earlier values, and znodes over HTTP. The shared harnesses admit everybody, so this file uses none of them.
-import { describe, expect, onTestFinished, test } from "vitest";
-import { sendHistoryQuery } from "../../../src/client/feed/send-history-query.ts";
-import { type Client, type ConnectOptions, connect, parseAcl } from "../../../src/client/index.ts";
-import { configFromEntries } from "../../../src/config/load.ts";
-import type { HistoryQuery } from "../../../src/protocol/history.ts";
-import { nodeClock } from "../../../src/server/node-ports.ts";
-import { SILENT_LOG, startServer } from "../../../src/server/start-server.ts";
-import { MemoryDisk } from "../../../src/testing/memory-disk.ts";
-import { runMenagerie } from "../../support/cli/run-menagerie.ts";
-import { DashboardCaller } from "../../support/dashboard/api-caller.ts";
+// Who gets earlier values, and znodes over HTTP.
+import { describe, expect, test } from "vitest";
+import { type Client, op, parseAcl } from "../../../src/client/index.ts";
+import { markerOf, REDACTIONS_PATH } from "../../../src/core/access/redactions.ts";
+import type { DashboardCaller } from "../../support/dashboard/api-caller.ts";
+import {
+  firstEvent,
+  historyOf,
+  login,
+  OPEN_ROOT,
+  SESSION_TIMEOUT_MAX_MS,
+  start,
+  storeAndRemove,
+} from "../../support/security/default-server.ts";
 
 const ALL_CLIENTS = { "history.admitAllClients": "true" };
-const SESSION_TIMEOUT_MAX_MS = 600_000;
-const login = (auth: string): ConnectOptions => ({ auth: [{ scheme: "digest", auth }] });
-
-/** A server whose administrator is `root:pw`. */
-async function start(entries: Record<string, string> = {}) {
-  let aheadMs = 0;
-  const now = () => ({ ...nodeClock.now(), wallMs: nodeClock.now().wallMs + aheadMs });
-  const config = configFromEntries({
-    dataDir: "/data",
-    preAllocSize: "16",
-    clientPort: "0",
-    clientPortAddress: "127.0.0.1",
-    maxSessionTimeout: String(SESSION_TIMEOUT_MAX_MS),
-    "admin.enableServer": "true",
-    "admin.serverAddress": "127.0.0.1",
-    "admin.serverPort": "0",
-    ...entries,
-  });
-  const server = await startServer(config, { disk: new MemoryDisk(), log: SILENT_LOG, clock: { now } });
-  onTestFinished(() => server.close());
-  await server.ready();
-  const address = `127.0.0.1:${server.clientPort}`;
-  const client = async (options?: ConnectOptions) => {
-    const zk = await connect(address, options);
-    onTestFinished(() => zk.close());
-    return zk;
-  };
-  const root = await client(login("root:pw"));
-  await root.setAcl("/", parseAcl("auth::cdrwa,world:anyone:cdrw"));
-  return {
-    root,
-    client,
-    run: (line: string) => runMenagerie([...line.split(" "), "--server", address]),
-    page: (headers?: Record<string, string>) => new DashboardCaller(server.adminPort!, headers),
-    http: (path: string, init?: RequestInit) => fetch(`http://127.0.0.1:${server.adminPort}${path}`, init),
-    advanceClock: (ms: number) => void (aheadMs += ms),
-  };
-}
-
-async function storeAndRemove(zk: Client, path: string): Promise<void> {
-  await zk.create(path, { data: "s3cr3t", parents: true });
-  await zk.set(path, "replaced");
-  await zk.delete(path);
-}
-
-/** The lines of a query as text, or the code of its error. */
-async function historyOf(zk: Client, query: HistoryQuery): Promise<string> {
-  let text = "";
-  try {
-    for await (const line of sendHistoryQuery(zk, query)) text += JSON.stringify(line);
-  } catch (error) {
-    return (error as { code: string }).code;
-  }
-  return text;
-}
-
-async function firstEvent(zk: Client, path: string) {
-  for await (const event of zk.changes(path, { from: 0 })) return event;
-  return undefined;
-}
 
 describe("earlier values", () => {
   test.each(["history /db", "get /db --at 0x3", "diff /db --from 0x3", "undo /db --yes"])(
-    "`%s` needs an administrator, and names the next steps",
+    "`%s` needs an administrator once there is one, and names the next steps",
     async (line) => {
-      const { root, run } = await start();
+      const { root, run } = await start(ALL_CLIENTS);
       await storeAndRemove(root, "/db");
       for (const flags of ["", " --auth root:made-up"]) {
         const { code, out, err } = await run(line + flags);
         expect({ code, out }).toEqual({ code: 1, out: "" });
-        expect(err).toMatch(/need an administrator.*init-admin.*history\.admitAllClients/);
+        expect(err).toMatch(/need an administrator\. Log in as one.*history=CLIENT/);
       }
       expect((await run(`${line} --auth root:pw`)).out).toMatch(/s3cr3t|replaced/);
     },
   );
 
   test("a login that an open ACL of the root admits is no administrator", async () => {
-    const { root } = await start();
-    await root.setAcl("/", parseAcl("world:anyone:cdrwa"));
+    const { root, run } = await start({}, "world:anyone:cdrwa");
+    expect((await run("history /")).err).toMatch(
+      /`menagerie init-admin USER --server [\d.:]+`.*admitAllClients/,
+    );
     expect(await historyOf(root, { queryType: "changes", path: "/" })).toBe("NOAUTH");
   });
 
   test.each([
-    [{}, false],
-    [ALL_CLIENTS, true],
-  ])("with %j, other clients get changes beyond maxSessionTimeout: %s", async (entries, isOpen) => {
-    const { root, client, page, advanceClock } = await start({ "admin.httpApi": "readOnly", ...entries });
-    const [stranger, visitor, operator] = [await client(), page(), page()];
-    await operator.signIn({ user: "root", password: "pw" });
-    const live = async (caller: DashboardCaller) =>
-      JSON.stringify(await caller.call("changes", { values: "include" })).includes(btoa("s3cr3t"));
-    // This starts the recording.
-    await live(visitor);
-    await storeAndRemove(root, "/db");
+    [{}, OPEN_ROOT, false],
+    [ALL_CLIENTS, OPEN_ROOT, true],
+    [ALL_CLIENTS, undefined, false],
+  ])(
+    "with %j and the root's ACL %s, other clients get changes beyond maxSessionTimeout: %s",
+    async (entries, rootAcl, isOpen) => {
+      const { root, client, page, advanceClock } = await start(
+        { "admin.httpApi": "readOnly", ...entries },
+        rootAcl,
+      );
+      const [stranger, visitor, operator] = [await client(), page(), page()];
+      await operator.signIn({ user: "root", password: "pw" });
+      const live = async (caller: DashboardCaller) =>
+        JSON.stringify(await caller.call("changes", { values: "include" })).includes(btoa("s3cr3t"));
+      // This starts the recording.
+      await live(visitor);
+      await storeAndRemove(root, "/db");
 
-    advanceClock(SESSION_TIMEOUT_MAX_MS / 2);
-    expect(await firstEvent(stranger, "/db")).toMatchObject({ kind: "created" });
-    expect(await live(visitor)).toBe(true);
+      advanceClock(SESSION_TIMEOUT_MAX_MS / 2);
+      expect(await firstEvent(stranger, "/db")).toMatchObject({ kind: "created" });
+      expect(await live(visitor)).toBe(true);
 
-    advanceClock(SESSION_TIMEOUT_MAX_MS);
-    const reset = { kind: "reset", reason: expect.stringMatching(/administrator.*admitAllClients/) };
-    expect(await firstEvent(stranger, "/db")).toMatchObject(isOpen ? { kind: "created" } : reset);
-    expect(await firstEvent(root, "/db")).toMatchObject({ kind: "created" });
-    expect([await live(visitor), await live(operator)]).toEqual([isOpen, true]);
-    const isTold = async (caller: DashboardCaller) => (await caller.call("changes", {})).hidesOlder === true;
-    expect([await isTold(visitor), await isTold(operator)]).toEqual([!isOpen, false]);
-  });
+      advanceClock(SESSION_TIMEOUT_MAX_MS);
+      const reset = { kind: "reset", reason: expect.stringMatching(/need an administrator/) };
+      expect(await firstEvent(stranger, "/db")).toMatchObject(isOpen ? { kind: "created" } : reset);
+      expect(await firstEvent(root, "/db")).toMatchObject({ kind: "created" });
+      expect([await live(visitor), await live(operator)]).toEqual([isOpen, true]);
+      const isTold = async (caller: DashboardCaller) =>
+        (await caller.call("changes", {})).hidesOlder === true;
+      expect([await isTold(visitor), await isTold(operator)]).toEqual([!isOpen, false]);
+    },
+  );
 
   test("a reader that has missed nothing resumes from an old position without a reset", async () => {
     const { root, client, advanceClock } = await start();
@@ -128,7 +81,7 @@ describe("earlier values", () => {
   });
 
   test("a deleted znode is hidden from those who may not read its nearest existing ancestor", async () => {
-    const { root, client } = await start(ALL_CLIENTS);
+    const { root, client } = await start(ALL_CLIENTS, OPEN_ROOT);
     const [stranger, ann] = [await client(), await client(login("ann:pw"))];
     await storeAndRemove(root, "/vault/old/key");
     await root.delete("/vault/old");
@@ -155,17 +108,51 @@ describe("earlier values", () => {
   });
 
   test.each([
-    ["subtree /team read=digest:ann:Ps11f8d5LQmpkXdHJn/KkZ+qgqY=", ALL_CLIENTS, true],
-    ["subtree /team block", ALL_CLIENTS, true],
-    ["subtree /team read=sasl:ann --report-only", ALL_CLIENTS, false],
-    ["subtree /team write=sasl:ann", ALL_CLIENTS, false],
-    ["subtree /team read=sasl:ann", {}, false],
-  ])("removing the rule `%s` with %j warns that history opens: %s", async (rule, entries, warns) => {
-    const { run } = await start(entries);
-    expect(await run(`rule add ${rule} --auth root:pw`)).toMatchObject({ code: 0 });
-    const { code, err } = await run("rule remove 0 --auth root:pw");
-    expect([code, /also hid the history of \/team.*read=nobody/.test(err)]).toEqual([0, warns]);
-  });
+    ["auth::cdrwa", OPEN_ROOT, true],
+    ["auth::cdrwa,world:anyone:r", OPEN_ROOT, false],
+    ["auth::cdrwa", undefined, false],
+  ])(
+    "`acl set %s` with the root's ACL %s warns that others still read the value: %s",
+    async (acl, rootAcl, warns) => {
+      const { root, run, page } = await start({}, rootAcl);
+      await root.create("/db");
+      const { code, err } = await run(`acl set /db ${acl} --auth root:pw`);
+      const advice = /earlier values.*backup.*`menagerie init-admin USER --server [\d.:]+`/;
+      expect([code, advice.test(err)]).toEqual([0, warns]);
+      const operator = page();
+      await operator.signIn({ user: "root", password: "pw" });
+      expect((await operator.call("aclWarning", {})) !== null).toBe(rootAcl === OPEN_ROOT);
+    },
+  );
+
+  test.each([
+    [OPEN_ROOT, true],
+    [undefined, false],
+  ])(
+    "with the root's ACL %s, other clients learn the paths of the redactions: %s",
+    async (rootAcl, isOpen) => {
+      const { root, client, run } = await start(ALL_CLIENTS, rootAcl);
+      const stranger = await client();
+      await root.create("/private-name", { data: "s3cr3t" });
+      const marker = markerOf("/private-name");
+      await root.multi([op.create(REDACTIONS_PATH), op.create(marker)]);
+      const sees = (call: Promise<unknown>) =>
+        call.then(
+          (result) => JSON.stringify(result).includes("%2Fprivate-name"),
+          (error) => (error.code === "NOAUTH" ? false : Promise.reject(error)),
+        );
+      const ways = (zk: Client, flags: string) => [
+        zk.children(REDACTIONS_PATH),
+        zk.exists(marker).then(() => marker),
+        zk.multi([op.check(marker)]).then(() => marker),
+        run(`ls -R /zookeeper${flags}`),
+        run(`find /zookeeper${flags}`),
+        run(`history / -R${flags}`),
+      ];
+      expect(await Promise.all(ways(stranger, "").map(sees))).toEqual(Array(6).fill(isOpen));
+      expect(await Promise.all(ways(root, " --auth root:pw").map(sees))).toEqual(Array(6).fill(true));
+    },
+  );
 });
 
 describe("the admin port", () => {

@@ -186,7 +186,6 @@ test("a rule is suggested for each subtree that has none, unless it has too many
 const reportOf = (rules: RuleStatus[], warnings: string[] = []): RulesReport => ({
   serverId: 1,
   authorities: { exempt: [], managers: [] },
-  historyNeedsAdministrator: true,
   rules,
   expired: [],
   warnings,

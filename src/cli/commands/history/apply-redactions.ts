@@ -1,7 +1,9 @@
 import type { Client } from "../../../client/client.ts";
 import { markerOf, REDACTIONS_PATH } from "../../../core/access/redactions.ts";
 import { type HistoryLine, MAY_BE_ONLY_COPY } from "../../../protocol/history.ts";
+import { isCode } from "../../../protocol/is-code.ts";
 import { childOf, parentOf } from "../../../protocol/path.ts";
+import { CliError, CliExit } from "../../frame/cli-error.ts";
 
 /**
  * Turns each step of an undo that would write a redacted value into a conflict. A plan that was made from files knows
@@ -38,6 +40,8 @@ export async function* applyRedactions(
   }
 }
 
+const NEEDS_ADMINISTRATOR =
+  "Nothing was changed, because the files may have redacted values, and only an administrator can list the redactions. Log in as one.";
 const REDACTED = "its old value has been redacted";
 const BELOW_REDACTED = "the old value of an ancestor has been redacted";
 
@@ -49,7 +53,10 @@ function isBelowAny(path: string, ancestors: ReadonlySet<string>): boolean {
 
 async function markersOn(client: Client): Promise<Set<string>> {
   await client.sync("/");
-  if ((await client.exists(REDACTIONS_PATH)) === null) return new Set();
+  const stat = await client.exists(REDACTIONS_PATH).catch((error: unknown) => {
+    throw isCode(error, "NOAUTH") ? new CliError(NEEDS_ADMINISTRATOR, CliExit.failed, "NOAUTH") : error;
+  });
+  if (stat === null) return new Set();
   const { children } = await client.children(REDACTIONS_PATH);
   return new Set(children.map((name) => childOf(REDACTIONS_PATH, name)));
 }

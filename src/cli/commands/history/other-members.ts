@@ -3,12 +3,12 @@ import { connectLazily } from "../../../client/connect.ts";
 import { sendHistoryQuery } from "../../../client/feed/send-history-query.ts";
 import type { ConnectOptions } from "../../../client/options.ts";
 import { EnsembleMembers } from "../../../monitor/ensemble-members.ts";
-import { type ChangeLine, HistoryError } from "../../../protocol/history.ts";
+import { type ChangeLine, HistoryError, lacksAuthor } from "../../../protocol/history.ts";
 import { type Zxid, zxidText } from "../../../protocol/zxid.ts";
 import { addressesOf } from "../../frame/members.ts";
 import type { OnEachMember, QueryHistory } from "./historical-context.ts";
 
-type Origin = Pick<ChangeLine, "users" | "addresses" | "clientName">;
+type Origin = Pick<ChangeLine, "users" | "addresses" | "hidesAddresses" | "clientName">;
 
 const QUERY_MS = 10_000;
 /** The most sessions that one command looks up, and the most in a row that may be unknown everywhere. */
@@ -32,7 +32,7 @@ export function withOrigins(
     let misses = 0;
     try {
       for await (const line of sendQuery(query)) {
-        if (line.type !== "change" || line.session === "0x0" || line.addresses?.length) {
+        if (!lacksAuthor(line)) {
           yield line;
           continue;
         }
@@ -105,9 +105,13 @@ async function originOf(
     try {
       await client.sync("/", { signal: deadline });
       for await (const line of sendHistoryQuery(client, query, deadline)) {
-        if (line.type !== "change" || !line.addresses?.length) continue;
-        const { users = [], addresses, clientName } = line;
-        origin = { users, addresses, ...(clientName && { clientName }) };
+        if (line.type !== "change" || lacksAuthor(line)) continue;
+        const { users = [], addresses, hidesAddresses, clientName } = line;
+        origin = {
+          users,
+          ...(hidesAddresses ? { hidesAddresses } : { addresses }),
+          ...(clientName && { clientName }),
+        };
       }
     } catch (error) {
       // The change itself is known, and the command says that its origin is not. A member whose history begins after

@@ -3,7 +3,7 @@ import { lastDeletion } from "../../../actions/undo/last-deletion.ts";
 import { sessionDeletion } from "../../../actions/undo/session-deletion.ts";
 import type { Client } from "../../../client/client.ts";
 import { choosePointInTime } from "../../../history/point-in-time.ts";
-import { HistoryError, type HistoryQuery } from "../../../protocol/history.ts";
+import { HistoryError, type HistoryQuery, lacksAuthor } from "../../../protocol/history.ts";
 import { CliError, CliExit } from "../../frame/cli-error.ts";
 import { checkPath } from "../../frame/path-check.ts";
 import { READS } from "../../views/reads.ts";
@@ -139,7 +139,7 @@ async function printQuery(query: HistoryQuery, ifEmpty: string, context: Histori
     if (line.type === "range" && isEmpty && !context.isJson) context.console.out(ifEmpty);
     // After a note about a gap or an ACL, it would be wrong to say that nothing has changed.
     isEmpty = false;
-    if (line.type === "change") lacksOrigin ||= line.session !== "0x0" && !line.addresses?.length;
+    lacksOrigin ||= lacksAuthor(line);
     hasChange ||= line.type === "change";
     names.see(line);
     printLine(line, context, line.type === "change" ? names.get(line.session) : undefined);

@@ -18,6 +18,7 @@ import type { RuleStatus, RulesReport, SubtreeWriters } from "../../../protocol/
 import { printable } from "../../../tools/printable.ts";
 import { formatTable } from "../../../tools/table.ts";
 import { CliError, CliExit } from "../../frame/cli-error.ts";
+import { commandLine } from "../../frame/command-hint.ts";
 import type { Invocation } from "../../frame/definition.ts";
 import type { SessionFlags } from "../../frame/flags.ts";
 import { printResult } from "../../print/output.ts";
@@ -75,7 +76,7 @@ function store(invocation: RuleInvocation, words: readonly string[], replacedId?
     const expires = flags.expires === undefined ? old?.expires : Math.round(wallMs() + flags.expires * 1000);
     const comment = flags.comment ?? old?.comment;
     const id = await addRule(client, { rule: text, reportOnly, expires, comment }, old);
-    const result = await added(sessions, id, old);
+    const result = await added(sessions, flags, id, old);
     return { ...result, warnings: [...(reportOnly ? lockedOut : []), ...(result.warnings ?? [])] };
   });
 }
@@ -87,7 +88,7 @@ export function enforce(invocation: RuleInvocation): Promise<number> {
     const report = await currentRules(client);
     const { id, rule, source, reportOnly } = storedRule(report, invocation.args[0]!);
     if (reportOnly) requireConsent(lockouts(source ?? rule, report.rules), invocation.flags);
-    return added(sessions, await enforceRule(client, id));
+    return added(sessions, invocation.flags, await enforceRule(client, id));
   });
 }
 
@@ -97,20 +98,29 @@ function requireConsent(lockedOut: readonly string[], { force }: RuleFlags): voi
   throw new CliError(lines.map(printable).join("\n"), CliExit.failed, "LOCKOUT");
 }
 
-async function added(sessions: MemberSessions, id: string, replaced?: RuleStatus): Promise<Result> {
+async function added(
+  sessions: MemberSessions,
+  flags: RuleFlags,
+  id: string,
+  replaced?: RuleStatus,
+): Promise<Result> {
   const reports = await reportsOf(sessions);
-  const status = reports.flatMap(({ rules }) => rules).find((each) => each.id === id);
+  const rules = mergeReports(reports);
+  const status = reports
+    .flatMap((report) => report.rules)
+    .find((each) => each.id === id && each.problem === undefined);
   if (status === undefined)
     throw new CliError(
       `Rule ${id} was stored, but has expired already. Compare this machine's clock with the servers'.`,
     );
   const servers = reports
-    .filter(({ rules }) => rules.some((each) => each.id === id))
+    .filter((report) => report.rules.some((each) => each.id === id && each.problem === undefined))
     .map(({ serverId }) => serverId);
   const mode = status.reportOnly ? "reports" : "is enforced";
   const until = status.expires === undefined ? "" : ` until ${timeText(status.expires)}`;
-  const next = `See what it matches with \`menagerie rule list\`, then run \`menagerie rule enforce ${id}\`.`;
-  const writers = status.effect === "restrict" ? await writersOf(sessions) : [];
+  const next = `See what it matches with \`${commandLine("rule list", flags)}\`, then run \`${commandLine(`rule enforce ${id}`, flags)}\`.`;
+  const writers =
+    status.effect === "restrict" || status.effect === "history" ? await writersOf(sessions) : [];
   return {
     json: { ...status, connected: undefined, replaced: replaced?.id, servers, ...reports[0]!.authorities },
     lines: [
@@ -122,7 +132,7 @@ async function added(sessions: MemberSessions, id: string, replaced?: RuleStatus
     warnings: [
       ...ruleWarnings(reports, id),
       ...unknownClients(id, reports, writers, replaced),
-      ...(replaced ? openedHistory(replaced, reports) : []),
+      ...(replaced ? openedHistory(replaced, rules, status) : []),
     ],
   };
 }
@@ -143,7 +153,7 @@ export function remove(invocation: RuleInvocation): Promise<number> {
     return {
       json: { removed: removed.map(({ id }) => id) },
       lines: removed.map(({ id, rule }) => `Removed rule ${id}: ${rule || "(damaged)"}`),
-      warnings: removed.flatMap((rule) => openedHistory(rule, reports)),
+      warnings: removed.flatMap((rule) => openedHistory(rule, mergeReports(reports))),
     };
   });
 }
@@ -210,7 +220,12 @@ export function suggest(invocation: RuleInvocation): Promise<number> {
       ...(note === null ? [] : [`# ${subtree}: ${note}`]),
       ...(rule === null
         ? []
-        : [`menagerie rule add --report-only ${rule.split(" ").map(shellWord).join(" ")}`]),
+        : [
+            commandLine(
+              `rule add --report-only ${rule.split(" ").map(shellWord).join(" ")}`,
+              invocation.flags,
+            ),
+          ]),
     ]);
     const head =
       lines.length === 0

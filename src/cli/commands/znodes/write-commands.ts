@@ -1,11 +1,12 @@
 import { readFile, stat } from "node:fs/promises";
 import { checkDeletable, deleteSubtree } from "../../../actions/delete.ts";
 import { createOrReplace } from "../../../actions/put.ts";
-import { checkedTypedAcl, planAclChange, writeAcls } from "../../../actions/set-acl.ts";
+import { checkedTypedAcl, openRootWarning, planAclChange, writeAcls } from "../../../actions/set-acl.ts";
 import { aclToEntries } from "../../../actions/znode-values.ts";
 import { counted } from "../../../base/text.ts";
 import { OPEN_ACL, parseAcl } from "../../../client/acl.ts";
 import type { CreateMode } from "../../../client/call-options.ts";
+import { exposes } from "../../../protocol/acl-exposure.ts";
 import { ANY_VERSION } from "../../../protocol/any-version.ts";
 import { isCode } from "../../../protocol/is-code.ts";
 import { CliError, CliExit } from "../../frame/cli-error.ts";
@@ -155,9 +156,17 @@ export function setAcl(invocation: Invocation<AclFlags>): Promise<number> {
     const path = checkPath(args[0]!);
     const acl = aclArgument(args[1]!, path);
     const result = { path, acl: aclToEntries(acl) };
+    // This follows the change, which may have created the administrator, and which has succeeded in any case.
+    const done = async (counts: object): Promise<object> => {
+      const warning = exposes(acl, OPEN_ACL)
+        ? await openRootWarning(client).catch(() => undefined)
+        : undefined;
+      if (warning !== undefined) err(`Warning: ${warning}`);
+      return { ...result, ...counts, warning };
+    };
     if (!flags.recursive) {
       await client.setAcl(path, acl, { aversion: flags.ifVersion });
-      return { ...result, changed: 1 };
+      return done({ changed: 1 });
     }
     const { changed, rejected, since, undo } = await withProgressBar("acl", isJson, async (onProgress) => {
       const targets = await planAclChange(client, path, { signal, partial: flags.partial });
@@ -165,12 +174,12 @@ export function setAcl(invocation: Invocation<AclFlags>): Promise<number> {
       return writeAcls(client, targets, acl, { signal, onProgress });
     });
     const first = rejected.find(({ reason }) => reason !== undefined) ?? rejected[0];
-    if (first === undefined) return { ...result, changed };
+    if (first === undefined) return done({ changed });
     if (changed === 0) throw new CallFailure(first.code, first.path);
     const text = `The ACL was not changed on ${rejected.length} of ${counted(changed + rejected.length, "znode")}, such as ${first.path} (${first.reason ?? first.code}).`;
     if (!flags.partial || rejected.some(({ code, reason }) => code !== "NOAUTH" || reason !== undefined))
       throw new CliError(`${text} ${nextSteps({ since, undo }, MENAGERIE_WORDING)}`);
     err(text);
-    return { ...result, changed, skipped: rejected.length };
+    return done({ changed, skipped: rejected.length });
   });
 }

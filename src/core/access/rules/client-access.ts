@@ -2,7 +2,7 @@ import { OFFER_PATH_PREFIX } from "../../../protocol/bulk-discovery.ts";
 import { CONFIG_PATH } from "../../../protocol/path.ts";
 import { isRulePath } from "../../../protocol/rules.ts";
 import type { SessionId } from "../../../protocol/session-id.ts";
-import type { Zxid } from "../../../protocol/zxid.ts";
+import { ZXID_ZERO, type Zxid } from "../../../protocol/zxid.ts";
 import { type AuthId, identityNameOf } from "../../auth/auth-scheme.ts";
 import { isInPrefix, parseIpAddress } from "../../auth/ip-address.ts";
 import { isInSubtree } from "../../tree/subtree-counter.ts";
@@ -28,10 +28,14 @@ export class ClientAccess {
   readonly managesRules: boolean;
   /** The blocks that select this client. */
   readonly blocks: readonly ActiveRule[];
+  /** Whether it may change the ACL of `/`, and so could make itself an administrator. */
+  readonly #mayRedact: boolean;
   readonly #addressBytes: Uint8Array | undefined;
   /** The restrictions that deny this client each kind of access. They are found when they are first needed. */
   readonly #denials: { [Kind in AccessKind]?: readonly ActiveRule[] } = {};
   #privateSubtrees: readonly string[] | undefined = undefined;
+  #historyGrants: readonly ActiveRule[] | undefined = undefined;
+  #readRules: SubtreeIndex<ActiveRule> | undefined = undefined;
   #deniedReads: SubtreeIndex<ActiveRule> | undefined = undefined;
   #deniedWrites: SubtreeIndex<ActiveRule> | undefined = undefined;
 
@@ -41,7 +45,9 @@ export class ClientAccess {
     session: SessionId,
     isAdministrator: boolean,
     managesRules: boolean = isAdministrator,
+    mayRedact: boolean = isAdministrator,
   ) {
+    this.#mayRedact = mayRedact;
     this.set = set;
     this.ids = ids;
     this.session = session;
@@ -105,7 +111,7 @@ export class ClientAccess {
   hiddenSince(path: string): Zxid | undefined {
     if (!this.set.deniesReads || this.may("read", path)) return undefined;
     const denying = [...this.blocks, ...(this.#deniedReads ?? this.#buildIndex("read")).find(path)];
-    return Math.min(...denying.flatMap((rule) => (rule.isReportOnly ? [] : rule.znode!.czxid))) as Zxid;
+    return Math.min(...denying.flatMap((rule) => (rule.isReportOnly ? [] : createdAt(rule)))) as Zxid;
   }
 
   /** The outermost subtrees below `top` that the client may not read. */
@@ -124,6 +130,33 @@ export class ClientAccess {
     return this.#privateSubtrees;
   }
 
+  /** The rules with `history=` that name this client. */
+  get historyGrants(): readonly ActiveRule[] {
+    this.#historyGrants ??= this.set.historyGrants.filter(({ historyReaders }) =>
+      this.#isAmong(historyReaders),
+    );
+    return this.#historyGrants;
+  }
+
+  /** The txn at which the history that the rules grant this client begins for a path. Undefined if they grant none. */
+  historyStart(path: string): Zxid | undefined {
+    const grants = this.historyGrants.filter(({ name }) => isInSubtree(path, name));
+    if (grants.length === 0) return undefined;
+    return Math.max(Math.min(...grants.map(createdAt)), this.admittedSince(path)) as Zxid;
+  }
+
+  /**
+   * The txn of the newest `read=` rule that covers a path, or zero. A path changes hands through such a rule, so its next
+   * owner must get no value from before it.
+   */
+  admittedSince(path: string): Zxid {
+    if (!this.set.deniesReads) return ZXID_ZERO;
+    this.#readRules ??= this.set.indexOf(
+      this.set.restrictions.filter(({ readers, isReportOnly }) => readers !== undefined && !isReportOnly),
+    );
+    return Math.max(ZXID_ZERO, ...this.#readRules.find(path).map(createdAt)) as Zxid;
+  }
+
   #buildIndex(kind: AccessKind): SubtreeIndex<ActiveRule> {
     const index = this.set.indexOf(this.#denying(kind));
     if (kind === "read") this.#deniedReads = index;
@@ -134,7 +167,9 @@ export class ClientAccess {
   #denying(kind: AccessKind): readonly ActiveRule[] {
     if (this.isAdministrator) return NO_RULES;
     this.#denials[kind] ??= this.set.restrictions.filter(
-      ({ readers, writers }) => !this.#isAmong(kind === "read" ? readers : writers),
+      (rule) =>
+        !this.#isAmong(kind === "read" ? rule.readers : rule.writers) &&
+        !(this.#mayRedact && rule === this.set.ofRedactions),
     );
     return this.#denials[kind];
   }
@@ -157,6 +192,10 @@ export class ClientAccess {
   #isAt(range: string): boolean {
     return this.#addressBytes !== undefined && isInPrefix(this.#addressBytes, this.set.rangeOf(range));
   }
+}
+
+function createdAt({ znode }: ActiveRule): Zxid {
+  return znode!.czxid;
 }
 
 function isBelow(path: string, top: string): boolean {

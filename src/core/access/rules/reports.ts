@@ -53,8 +53,8 @@ function rulesReport(sources: ReportSources): string {
   const logins = new Set(
     clients.flatMap(({ ids }) => ids.map(({ scheme, id }) => fullName(`${scheme}:${id}`))),
   );
-  const connectedOf = ({ readers, writers }: ActiveRule): string[] | undefined =>
-    (readers ?? writers)?.filter((name) => logins.has(fullName(name)));
+  const connectedOf = ({ readers, writers, historyReaders }: ActiveRule): string[] | undefined =>
+    (readers ?? writers ?? historyReaders)?.filter((name) => logins.has(fullName(name)));
   const active = set.rules.map((rule): RuleStatus => {
     const { id, text, effect, znode } = rule;
     const origin = { znode: znode?.path ?? null, created: znode?.createdMs };
@@ -79,7 +79,6 @@ function rulesReport(sources: ReportSources): string {
     serverId: options.serverId,
     expired: set.expired.map(({ path }) => path),
     authorities: set.authorities,
-    historyNeedsAdministrator: options.showsHistoryToAll !== true,
     warnings: [...warningsOf(tree, options), ...exemptionWarnings(set, clients)],
   };
   return fitted(100, (max): RulesReport => {

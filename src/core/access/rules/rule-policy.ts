@@ -5,13 +5,14 @@ import { grantsAll } from "../../../protocol/rule-authorities.ts";
 import type { SessionId } from "../../../protocol/session-id.ts";
 import type { AccessControl } from "../../auth/acl.ts";
 import { type AuthId, SUPER_SCHEME } from "../../auth/auth-scheme.ts";
+import { Perms } from "../../auth/perms.ts";
 import type { MachineEvent } from "../../machine-event.ts";
 import type { ServerStats } from "../../pipeline/accounting/server-stats.ts";
 import type { Database } from "../../tree/database.ts";
 import { ClientAccess, type DenialObserver } from "./client-access.ts";
 import type { Rule } from "./rule.ts";
 import { RuleSet } from "./rule-set.ts";
-import { readStoredRules } from "./stored-rules.ts";
+import { readStoredRules, redactionsRule } from "./stored-rules.ts";
 
 const LOG_INTERVAL_MS = 1000;
 const HOLDERS_MAX = 10_000;
@@ -79,7 +80,7 @@ export class RulePolicy {
     this.#version = database.rulesVersion;
     this.#local = stats.limitRules;
     const rootAcl = tree.acl(tree.lookup(ROOT_PATH));
-    const set = new RuleSet(this.#local, readStoredRules(tree), rootAcl, turn.wallMs);
+    const set = new RuleSet(this.#local, readStoredRules(tree), rootAcl, turn.wallMs, redactionsRule(tree));
     stats.ruleHits.keepOnly(set.rules);
     return set;
   }
@@ -101,7 +102,13 @@ export class RulePolicy {
     if (access !== undefined && access.set === set && (access.ids === ids || areEqual(access.ids, ids)))
       return access;
     const isAdministrator = this.#hasAllPermissions(ids, set.administratorsAcl);
-    holder.access = new ClientAccess(set, ids, session, isAdministrator, this.managesRules(ids));
+    const { accessControl, database } = this.#deps;
+    const mayRedact = accessControl.allows(
+      database.tree.acl(database.tree.lookup(ROOT_PATH)),
+      Perms.ADMIN,
+      ids,
+    );
+    holder.access = new ClientAccess(set, ids, session, isAdministrator, this.managesRules(ids), mayRedact);
     return holder.access;
   }
 

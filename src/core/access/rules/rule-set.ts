@@ -36,6 +36,10 @@ export class RuleSet {
   readonly authorities: RuleAuthorities;
   readonly blocks: readonly ActiveRule[];
   readonly restrictions: readonly ActiveRule[];
+  /** The enforced rules with `history=`. */
+  readonly historyGrants: readonly ActiveRule[];
+  /** The restriction that hides the paths of the redactions, once there is one. It is not among {@link rules}. */
+  readonly ofRedactions: ActiveRule | undefined;
   readonly isEmpty: boolean;
   /** Whether any rule takes the access to a znode away. */
   readonly deniesWrites: boolean;
@@ -43,17 +47,20 @@ export class RuleSet {
   readonly #indexes = new Map<string, SubtreeIndex<ActiveRule>>();
   readonly #ranges = new Map<string, IpPrefix>();
 
-  constructor(local: readonly Rule[], znodes: readonly RuleZnode[], rootAcl: readonly ACL[], wallMs: number) {
+  /** @param redactions the parent of the redactions, if it exists */
+  constructor(
+    local: readonly Rule[],
+    znodes: readonly RuleZnode[],
+    rootAcl: readonly ACL[],
+    wallMs: number,
+    redactions?: RuleZnode,
+  ) {
     const expiryOf = ({ stored }: RuleZnode): number => stored?.expires ?? Number.POSITIVE_INFINITY;
     const current = znodes.filter((znode) => znode.rule !== undefined && expiryOf(znode) > wallMs);
     this.rules = [
       ...current.map((znode) => ({ rule: znode.rule!, id: znode.id, znode })),
       ...local.map((rule, at) => ({ rule, id: `local-${at + 1}`, znode: undefined })),
-    ].map(({ rule: { scope, name, effect, max, readers, writers, text }, id, znode }, index) => {
-      const key = `${id} ${znode?.createdMs} ${text}`;
-      const isReportOnly = znode?.stored?.reportOnly === true;
-      return { scope, name, effect, max, readers, writers, text, id, key, index, isReportOnly, znode };
-    });
+    ].map(({ rule, id, znode }, index) => activeRule(rule, id, znode, index));
     this.damaged = znodes.filter(({ rule }) => rule === undefined);
     this.expired = znodes.filter((znode) => expiryOf(znode) <= wallMs);
     this.validFromMs = this.expired.reduce(
@@ -71,8 +78,15 @@ export class RuleSet {
         ? this.administratorsAcl
         : rootAcl.filter(({ id }) => id.scheme !== "world");
     this.blocks = this.rules.filter(({ effect }) => effect === "block");
-    const restrictions = this.rules.filter(({ effect }) => effect === "restrict");
+    this.ofRedactions =
+      redactions && activeRule(redactions.rule!, redactions.id, redactions, this.rules.length);
+    const restrictions = this.rules
+      .filter(({ effect }) => effect === "restrict")
+      .concat(this.ofRedactions ?? []);
     this.restrictions = restrictions;
+    this.historyGrants = this.rules.filter(
+      ({ effect, isReportOnly }) => effect === "history" && !isReportOnly,
+    );
     this.isEmpty = this.rules.length === 0;
     this.deniesWrites = this.blocks.length + restrictions.length > 0;
     this.deniesReads = this.blocks.length > 0 || restrictions.some(({ readers }) => readers !== undefined);
@@ -97,6 +111,28 @@ export class RuleSet {
     if (!this.#ranges.has(text)) this.#ranges.set(text, parseIpPrefix(text)!);
     return this.#ranges.get(text)!;
   }
+}
+
+/** Names every field, so that all rules have one shape. */
+function activeRule(rule: Rule, id: string, znode: RuleZnode | undefined, index: number): ActiveRule {
+  const { scope, name, effect, max, readers, writers, historyReaders, text } = rule;
+  const key = `${id} ${znode?.createdMs} ${text}`;
+  const isReportOnly = znode?.stored?.reportOnly === true;
+  return {
+    scope,
+    name,
+    effect,
+    max,
+    readers,
+    writers,
+    historyReaders,
+    text,
+    id,
+    key,
+    index,
+    isReportOnly,
+    znode,
+  };
 }
 
 /** The subtrees that a restriction governs. Whoever may set a subtree's quota can stop all writes to it. */

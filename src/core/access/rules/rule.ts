@@ -1,4 +1,5 @@
-// The syntax of a rule: a selector, followed by limits, by `block`, or by the clients that may access a subtree.
+// The syntax of a rule: a selector, followed by limits, by `block`, or by the clients that may access a subtree or
+// its history.
 import { Int64 } from "../../../protocol/int64.ts";
 import { validatePath } from "../../../protocol/path.ts";
 import type { RuleEffect } from "../../../protocol/rules.ts";
@@ -26,6 +27,8 @@ export interface Rule {
   readonly readers?: readonly string[] | undefined;
   /** Who may write in it. */
   readonly writers?: readonly string[] | undefined;
+  /** Who may query the subtree's history without being an administrator. */
+  readonly historyReaders?: readonly string[] | undefined;
   /** The rule as it is written, but without password hashes. */
   readonly text: string;
 }
@@ -56,6 +59,15 @@ export function parseRule(written: string): Rule {
       ? { ...selector, effect: "restrict", max: UNLIMITED, readers: [], writers: [] }
       : { ...selector, effect: "block", max: { ...UNLIMITED, requests: BLOCKED_REQUESTS_MAX } };
   }
+  if (settings.some(isHistorySetting)) {
+    if (scope !== "subtree") throw invalid("has history=, so it must begin with subtree");
+    // A member of 0.11.0 ignores a rule that it cannot parse, which would lift a restriction in the same rule.
+    if (!settings.every(isHistorySetting))
+      throw invalid("has history=, so it can have no other setting; add a second rule for that");
+    const historyReaders = clientsOf("history=", settings, invalid)!;
+    if (historyReaders.length === 0) throw invalid("admits nobody, so it would have no effect");
+    return { ...selector, effect: "history", max: UNLIMITED, historyReaders };
+  }
   if (!settings.some(isAccessSetting))
     return { ...selector, effect: "limit", max: limitsOf(settings, invalid) };
   if (scope !== "subtree") throw invalid("has read= or write=, so it must begin with subtree");
@@ -75,6 +87,10 @@ function isAccessSetting(setting: string): boolean {
   return setting.startsWith("read=") || setting.startsWith("write=");
 }
 
+function isHistorySetting(setting: string): boolean {
+  return setting.startsWith("history=");
+}
+
 function limitsOf(settings: readonly string[], invalid: Invalid): Rule["max"] {
   const max = { ...UNLIMITED };
   for (const setting of settings) {
@@ -83,7 +99,7 @@ function limitsOf(settings: readonly string[], invalid: Invalid): Rule["max"] {
     if (resource === undefined)
       throw invalid(
         "may only have requests=N, bytes=N, watches=N and ephemerals=N, with whole numbers, or else block, " +
-          "or else read=CLIENT and write=CLIENT",
+          "or else read=CLIENT and write=CLIENT, or else history=CLIENT",
       );
     if (max[resource] !== NONE) throw invalid(`sets ${resource} twice`);
     max[resource] = Number(digits);

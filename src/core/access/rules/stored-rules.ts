@@ -12,6 +12,7 @@ import type { TxnBody } from "../../../protocol/txn.ts";
 import type { Zxid } from "../../../protocol/zxid.ts";
 import type { DataTree } from "../../tree/data-tree.ts";
 import { NO_NODE } from "../../tree/tree-types.ts";
+import { REDACTIONS_PATH } from "../redactions.ts";
 import { parseRule, type Rule, RuleError } from "./rule.ts";
 
 /** The content of a rule's znode, or why it cannot be read. */
@@ -44,6 +45,24 @@ export function readStoredRules(tree: DataTree): RuleZnode[] {
   });
 }
 
+/**
+ * The name of a redaction is a path, which an ACL or a rule may hide. So the redactions are restricted like a subtree,
+ * as if their parent were a rule. Only reading is restricted, because `checkMarkerWrite` guards the writes.
+ */
+export function redactionsRule(tree: DataTree): RuleZnode | undefined {
+  const node = tree.lookup(REDACTIONS_PATH);
+  if (node === NO_NODE) return undefined;
+  const text = `subtree ${REDACTIONS_PATH} read=nobody`;
+  return {
+    id: "built-in",
+    path: REDACTIONS_PATH,
+    createdMs: tree.stat(node).ctime,
+    czxid: tree.czxid(node),
+    stored: { rule: text, by: "" },
+    rule: { ...parseRule(text), writers: undefined },
+  };
+}
+
 /** Never throws, whatever the data is. */
 export function decodeRule(data: Uint8Array | null): Content {
   if (data === null || data.length > STORED_RULE_BYTES_MAX)
@@ -67,5 +86,6 @@ export function decodeRule(data: Uint8Array | null): Content {
 export function concernsRules(body: TxnBody): boolean {
   if (body.type === OpCode.multi) return body.txns.some(concernsRules);
   const { path } = body as { readonly path?: string | null };
-  return typeof path === "string" && (body.type === OpCode.setACL ? path === ROOT_PATH : isRulePath(path));
+  if (typeof path !== "string") return false;
+  return body.type === OpCode.setACL ? path === ROOT_PATH : isRulePath(path) || path === REDACTIONS_PATH;
 }

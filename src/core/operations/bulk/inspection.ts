@@ -6,6 +6,7 @@ import { isInSubtree } from "../../tree/subtree-counter.ts";
 import { NO_NODE } from "../../tree/tree-types.ts";
 import type { ReadContext } from "../operation.ts";
 
+const NAMES = Object.values(INSPECTIONS);
 const MODES = {
   none: "persistent",
   session: "ephemeral",
@@ -17,8 +18,10 @@ const QUOTAS_MAX = 1000;
 
 /** The result of the inspection that a missing path stands for (`protocol/inspection.ts`), if any. */
 export function inspectionAt(context: ReadContext, path: string): object | undefined {
-  const isInspection = path.endsWith(INSPECTIONS.znode) || path.endsWith(INSPECTIONS.policies);
+  const isInspection = NAMES.some((name) => path.endsWith(name));
   if (!isInspection || validatePath(path) !== undefined) return undefined;
+  if (nameOf(path) === INSPECTIONS.root)
+    return { isOpen: context.access.set.authorities.managers.includes("world:anyone") };
   if (nameOf(path) === INSPECTIONS.znode) return inspectZnode(context, parentOf(path)!);
   return nameOf(path) === INSPECTIONS.policies ? policiesOf(context, parentOf(path)!) : undefined;
 }
@@ -39,7 +42,9 @@ function policiesOf(context: ReadContext, path: string): SubtreePolicy[] {
   const { access, tree } = context;
   const isRelevant = (top: string): boolean =>
     isInSubtree(path, top) || (isInSubtree(top, path) && mayListDownTo(context, path, top));
-  const rules = access.set.rules.filter(({ scope, isReportOnly }) => scope === "subtree" && !isReportOnly);
+  const rules = access.set.rules.filter(
+    ({ scope, effect, isReportOnly }) => scope === "subtree" && effect !== "history" && !isReportOnly,
+  );
   // A rule's text is for administrators, so one rule with the same effect stands for it.
   const ids = new Map(rules.map((rule) => [effectOf(rule), rule.id]));
   const policies = rules

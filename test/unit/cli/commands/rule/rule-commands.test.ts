@@ -121,11 +121,12 @@ test("replace changes a rule in one txn, and keeps its mode, expiry and comment"
 test("replace warns only of new clients, and of history that no rule hides any more", async () => {
   const replaced = async (id: string, text: string) =>
     JSON.parse((await rule("replace", id, text, "--json")).out);
+  await rule("add", "subtree /past history=sasl:a");
   const first = JSON.parse((await rule("add", "subtree /past read=sasl:a", "--json")).out);
   const second = await replaced(first.id, "subtree /past read=sasl:a read=sasl:b");
-  expect(second.warnings.join().match(/admits sasl:\w|hid the history/g)).toEqual(["admits sasl:b"]);
+  expect(second.warnings.join().match(/admits sasl:\w|hid earlier values/g)).toEqual(["admits sasl:b"]);
   expect((await replaced(second.id, "subtree /past write=sasl:a")).warnings.join()).toContain(
-    "hid the history",
+    "hid earlier values",
   );
 });
 
@@ -177,7 +178,7 @@ test("suggest quotes names for the shell, and only comments on a crowded subtree
     { subtree: "/b", writers: null },
   ]);
   expect((await rule("suggest")).out.split("\n").slice(1)).toEqual([
-    "menagerie rule add --report-only subtree '/$a' 'write=sasl:a&b'",
+    `menagerie rule add --report-only subtree '/$a' 'write=sasl:a&b' --server ${world.server.connectString} --auth USER:PASSWORD`,
     "# /b: too many clients write in it",
     "",
   ]);

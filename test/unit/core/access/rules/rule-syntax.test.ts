@@ -110,7 +110,6 @@ it("the members' counts are added up by client", () => {
       serverId,
       expired: [],
       authorities: ruleAuthoritiesOf([]),
-      historyNeedsAdministrator: true,
       warnings: [],
       rules: [{ id: "1", znode: "z", rule: "", count, clients: [client] }],
     };
@@ -118,4 +117,20 @@ it("the members' counts are added up by client", () => {
   expect(mergeReports([report(2, 3), report(1, 4)])).toMatchObject([
     { count: 7, clients: [{ count: 7, session: "0x2" }] },
   ]);
+});
+
+it("history= is a rule of its own, which restricts nothing", () => {
+  const rule = parseRule("subtree /a history=sasl:ann history=x509:bob");
+  expect(rule).toMatchObject({ effect: "history", historyReaders: ["sasl:ann", "x509:bob"] });
+  expect([rule.readers, rule.writers]).toEqual([undefined, undefined]);
+});
+
+it.each([
+  ["subtree /a read=sasl:ann history=sasl:ann", "add a second rule"],
+  ["subtree /a history=sasl:ann requests=5", "add a second rule"],
+  ["identity sasl:ann history=sasl:ann", "must begin with subtree"],
+  ["subtree /a history=nobody", "admits nobody"],
+  ["subtree /a history=digest:ann", "digest:USER:HASH"],
+])("`%s` is refused", (text, problem) => {
+  expect(() => parseRule(text)).toThrow(problem);
 });

@@ -1,0 +1,201 @@
+// What a rule with history= gives a team, and what it must not.
+import { describe, expect, test } from "vitest";
+import { digestAcl, parseAcl } from "../../../src/client/index.ts";
+import { runMenagerie } from "../../support/cli/run-menagerie.ts";
+import {
+  firstEvent,
+  historyOf,
+  login,
+  SESSION_TIMEOUT_MAX_MS,
+  start,
+  storeAndRemove,
+} from "../../support/security/default-server.ts";
+
+const idOf = (user: string): string => `digest:${digestAcl(user, "pw")[0]!.id.id}`;
+const [ANN, BOB] = [idOf("ann"), idOf("bob")];
+
+/** Ann owns /teams/a, and Bob /teams/b. The rules 0 and 1 restrict them, and 2 and 3 grant their history. */
+async function teams() {
+  const server = await start({ "history.recordClients": "true", "admin.httpApi": "readOnly" });
+  const as = (user: string, line: string) => server.run(`${line} --auth ${user}:pw`);
+  const administer = async (line: string) => {
+    const result = await as("root", line);
+    expect(result).toMatchObject({ code: 0 });
+    return result;
+  };
+  for (const setting of ["read", "history"]) {
+    await administer(`rule add subtree /teams/a ${setting}=${ANN}`);
+    await administer(`rule add subtree /teams/b ${setting}=${BOB}`);
+  }
+  for (const path of ["/teams/a", "/teams/b"]) await server.root.create(path, { parents: true });
+  const [ann, bob] = [await server.client(login("ann:pw")), await server.client(login("bob:pw"))];
+  const now = async (): Promise<string> => String((await server.root.set("/teams", "")).mzxid);
+  return { ...server, as, administer, ann, bob, now };
+}
+
+/** The outputs of all commands that show earlier values of a subtree. */
+async function everythingIn(
+  path: string,
+  at: string,
+  run: (line: string) => Promise<object>,
+): Promise<string> {
+  const lines = [
+    `history ${path} -R`,
+    `history ${path} -R --from 0 --last 5`,
+    `history ${path} -R --to ${at}`,
+    `export ${path} --at ${at}`,
+    `diff ${path} --from ${at}`,
+    `diff ${path} --from now --to ${at}`,
+    `undo --from ${at} ${path} --dry-run`,
+    `undo ${Number(at) + 1} ${path} --dry-run`,
+    `undo ${path} --dry-run`,
+  ];
+  let text = "";
+  for (const line of lines) text += `${JSON.stringify(await run(line))}\n`;
+  return text;
+}
+
+describe("a team", () => {
+  test("sees and undoes its own changes, also below its chroot and in the dashboard", async () => {
+    const { as, ann, now, page, address } = await teams();
+    await ann.put("/teams/a/app/db", "first");
+    const at = await now();
+    await ann.set("/teams/a/app/db", "second");
+    expect((await as("ann", `get /teams/a/app/db --at ${at}`)).out).toContain("first");
+    expect((await as("ann", `diff /teams/a --from ${at}`)).out).toMatch(/first.*second/s);
+    await ann.deleteAll("/teams/a/app");
+    expect(await as("ann", "undo /teams/a/app --yes")).toMatchObject({ code: 0 });
+    expect(String(Buffer.from((await ann.get("/teams/a/app/db")).data!))).toBe("second");
+
+    await ann.delete("/teams/a/app/db");
+    const chrooted = ["undo", "/app/db", "--yes", "--auth", "ann:pw", "--server", `${address}/teams/a`];
+    expect(await runMenagerie(chrooted)).toMatchObject({ code: 0 });
+    expect(await ann.exists("/teams/a/app/db")).not.toBeNull();
+
+    await ann.create("/teams/a/login", { acl: parseAcl("auth::cdrwa") });
+    const caller = page();
+    await caller.signIn({ user: "ann", password: "pw", path: "/teams/a/login" });
+    const path = "/teams/a/app/db";
+    const calls = [
+      ["history", { path, to: "now" }],
+      ["versions", { path, to: "now" }],
+      ["deleted", { path }],
+      ["past", { path, at: `0x${Number(at).toString(16)}` }],
+    ] as const;
+    const results = await Promise.all(calls.map(([name, request]) => caller.call(name, request)));
+    expect(JSON.stringify(results[3])).toContain("first");
+  });
+
+  test("has no history outside its subtree, and is told where it has", async () => {
+    const { as, root, bob, now } = await teams();
+    const at = await now();
+    await storeAndRemove(bob, "/teams/b/db");
+    for (const path of ["/open", "/teams/ab"]) await storeAndRemove(root, path);
+    for (const path of ["/", "/teams", "/teams/b", "/open", "/teams/ab"])
+      expect(await everythingIn(path, at, (line) => as("ann", line))).not.toMatch(/s3cr3t|replaced/);
+    expect((await as("ann", "history /open")).err).toMatch(/needs an administrator.*: \/teams\/a$/m);
+  });
+
+  test("keeps the feed's limit", async () => {
+    const { ann, advanceClock } = await teams();
+    await storeAndRemove(ann, "/teams/a/db");
+    expect(await firstEvent(ann, "/teams/a/db")).toMatchObject({ kind: "created" });
+    advanceClock(2 * SESSION_TIMEOUT_MAX_MS);
+    expect(await firstEvent(ann, "/teams/a/db")).toMatchObject({ kind: "reset" });
+  });
+
+  test("sees the name of an author, but not its address", async () => {
+    const { as, root } = await teams();
+    await root.create("/teams/a/db");
+    const [own, full] = [await as("ann", "history /teams/a/db"), await as("root", "history /teams/a/db")];
+    expect(full.out).toMatch(/user root, from 127\.0\.0\.1/);
+    expect(own.out).toMatch(/user root$/m);
+    expect(own.err).not.toContain("unknown");
+    expect((await as("ann", "history /teams/a/db --json")).out).not.toContain("127.0.0.1");
+  });
+});
+
+describe.each([
+  ["that it has taken over", "/teams/b", `rule replace 1 subtree /teams/b read=${ANN}`],
+  ["that has returned to it", "/teams/a/lent", `rule replace 5 subtree /teams/a/lent read=${ANN}`],
+])("in a subtree %s", (_, path, handOver) => {
+  test("a team gets nothing of the last owner, although its grant is older", async () => {
+    const { as, administer, root, ann, now, page } = await teams();
+    await administer(`rule add subtree /teams history=${ANN}`);
+    await administer("rule add subtree /teams/a/lent block");
+    await root.create("/teams/a/lent");
+    await ann.create("/teams/a/login", { acl: parseAcl("auth::cdrwa") });
+    const caller = page();
+    await caller.signIn({ user: "ann", password: "pw", path: "/teams/a/login" });
+    // This starts the recording of the Live page.
+    await caller.call("changes", {});
+    await root.create(`${path}/private-name`, { data: "s3cr3t" });
+    const at = await now();
+    await root.delete(`${path}/private-name`);
+    await administer(handOver);
+    await ann.create(`${path}/own`, { data: "own-value" });
+
+    for (const scope of [path, "/teams"]) {
+      expect(await everythingIn(scope, at, (line) => as("root", line))).toContain("s3cr3t");
+      const seen = await everythingIn(scope, at, (line) => as("ann", line));
+      expect(seen).toContain("own-value");
+      expect(seen).not.toMatch(/s3cr3t|private-name/);
+    }
+    expect(await historyOf(ann, { queryType: "state", path: `${path}/private-name`, at })).toBe(
+      "PASTUNKNOWN",
+    );
+    expect(await firstEvent(ann, `${path}/private-name`)).toMatchObject({ kind: "reset" });
+    const live = JSON.stringify(await caller.call("changes", {}));
+    expect([live.includes(`${path}/own`), live.includes("private-name")]).toEqual([true, false]);
+  });
+});
+
+test("history begins with the grant, and ends with it", async () => {
+  const { as, administer, root, now } = await teams();
+  await root.create("/shared/db", { data: "s3cr3t", parents: true });
+  const at = await now();
+  await root.set("/shared/db", "present");
+  await administer(`rule add subtree /shared history=${ANN} --report-only`);
+  expect((await as("ann", "history /shared -R")).code).toBe(1);
+  await administer("rule enforce 4");
+  expect(await everythingIn("/shared", at, (line) => as("ann", line))).not.toContain("s3cr3t");
+  expect((await as("ann", `get /shared/db --at ${at}`)).err).toMatch(
+    /Your history of \/shared\/db begins at 0x/,
+  );
+  await root.set("/shared/db", "newest");
+  expect((await as("ann", "history /shared -R")).out).toMatch(/present.*newest/s);
+  await administer("rule remove 5");
+  expect((await as("ann", "history /shared -R")).code).toBe(1);
+});
+
+test("after a move across the boundary, neither team sees the other's values, and an undo deletes no copy", async () => {
+  const { as, administer, ann, bob, now } = await teams();
+  await ann.create("/teams/a/db", { data: "ann-before" });
+  const at = await now();
+  await ann.set("/teams/a/db", "moved");
+  await administer("move /teams/a/db /teams/b/db --widen-acls");
+  const { czxid } = await bob.set("/teams/b/db", "moved");
+  await bob.create("/teams/b/other", { data: "bob-after" });
+  for (const path of ["/", "/teams/a", "/teams/b"]) {
+    expect(await everythingIn(path, at, (line) => as("ann", line))).not.toContain("bob-after");
+    expect(await everythingIn(path, at, (line) => as("bob", line))).not.toContain("ann-before");
+  }
+  const { code, err } = await as("bob", `undo ${czxid} /teams/b --yes`);
+  expect([code, /ask an administrator to undo 0x\w+ for the subtree \/teams\b/.test(err)]).toEqual([1, true]);
+  expect(await bob.exists("/teams/b/db")).not.toBeNull();
+});
+
+test.each([
+  ["/teams/a/inner block", "remove 4", true],
+  [`/teams/a/inner read=${ANN}`, "remove 4", true],
+  ["/teams/a/inner block", `replace 4 subtree /teams/a/inner write=${ANN}`, true],
+  ["/teams/a/inner block", `replace 4 subtree /teams/a/inner read=${ANN}`, false],
+  ["/teams/a/inner block --report-only", "remove 4", false],
+  [`/teams/a/inner write=${ANN}`, "remove 4", false],
+  ["/other block", "remove 4", false],
+])("after `rule add subtree %s`, `rule %s` warns that history opens: %s", async (rule, change, warns) => {
+  const { administer } = await teams();
+  await administer(`rule add subtree ${rule}`);
+  const { err } = await administer(`rule ${change}`);
+  expect(/Rule 4 also hid earlier values.*clients of rule 2 /.test(err)).toBe(warns);
+});
