@@ -2,15 +2,16 @@
 // path that no znode can have, so other servers reply with NONODE. That path lies below the parent, so that the rules
 // and limits of the parent's subtree apply to it. The data of the reply is a {@link ScanPage} in JSON.
 
+// The symbols are registered, because a recipe may get its client from another copy of this package.
 /** The keys of the client's internal methods for walks, `du`, `find` and guarded deletions. */
-export const LIST_MANY: unique symbol = Symbol("listMany");
-export const SCAN_CHILDREN: unique symbol = Symbol("scanChildren");
-export const DELETE_UNCHANGED: unique symbol = Symbol("deleteUnchanged");
-export const DELETE_ALL_IF_SAME: unique symbol = Symbol("deleteAllIfSame");
-export const MULTI_IF_UNCHANGED: unique symbol = Symbol("multiIfUnchanged");
+export const LIST_MANY: unique symbol = Symbol.for("menagerie.listMany");
+export const SCAN_CHILDREN: unique symbol = Symbol.for("menagerie.scanChildren");
+export const DELETE_UNCHANGED: unique symbol = Symbol.for("menagerie.deleteUnchanged");
+export const DELETE_ALL_IF_SAME: unique symbol = Symbol.for("menagerie.deleteAllIfSame");
+export const MULTI_IF_UNCHANGED: unique symbol = Symbol.for("menagerie.multiIfUnchanged");
 /** The keys of the client's internal methods for the updates of recipes. */
-export const PREFETCH_OFFER: unique symbol = Symbol("prefetchOffer");
-export const SET_IF_UNCHANGED: unique symbol = Symbol("setIfUnchanged");
+export const PREFETCH_OFFER: unique symbol = Symbol.for("menagerie.prefetchOffer");
+export const SET_IF_UNCHANGED: unique symbol = Symbol.for("menagerie.setIfUnchanged");
 
 /** A server adds up a child's subtree if it has at most this many znodes. Otherwise the client descends into it. */
 export const SUMMED_ZNODES_MAX = 256;

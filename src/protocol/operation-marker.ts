@@ -11,4 +11,4 @@ export type OperationMarker = keyof typeof MARKER_CHECKS;
 export const MARKER_INTERVAL_MS = 5000;
 
 /** The client's internal getter for the zxid of its last confirmed change, by which an undo finds the operation. */
-export const LAST_CHANGE_ZXID: unique symbol = Symbol("lastChangeZxid");
+export const LAST_CHANGE_ZXID: unique symbol = Symbol.for("menagerie.lastChangeZxid");

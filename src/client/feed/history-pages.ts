@@ -4,7 +4,7 @@ import type { FeedConnection } from "./feed-connection.ts";
 import { FeedError } from "./feed-error.ts";
 
 /** The key of the client's internal method for history queries. */
-export const HISTORY_PAGES: unique symbol = Symbol("historyPages");
+export const HISTORY_PAGES: unique symbol = Symbol.for("menagerie.historyPages");
 
 /** Requests the results of a client's history queries from the first of its servers that has history. */
 export class HistoryPages {

@@ -24,19 +24,28 @@ const shareOtherLayers: Plugin = {
       return { path, external: true };
     }),
 };
-const { outputFiles } = await build({
-  entryPoints: [join(root, "src/recipes/index.ts")],
-  bundle: true,
-  write: false,
-  format: "cjs",
-  platform: "node",
-  plugins: [shareOtherLayers],
-});
-const evaluate = compileFunction(
-  `const { setTimeout, clearTimeout, performance, Date, Math, crypto } = globalThis;
-  return (() => { ${outputFiles[0]!.text}; return module.exports; })();`,
-  ["globalThis", "module", "require"],
-);
+async function compile(plugins: Plugin[]) {
+  const { outputFiles } = await build({
+    entryPoints: [join(root, "src/recipes/index.ts")],
+    bundle: true,
+    write: false,
+    format: "cjs",
+    platform: "node",
+    logLevel: "error",
+    plugins,
+  });
+  return compileFunction(
+    `const { setTimeout, clearTimeout, performance, Date, Math, crypto } = globalThis;
+    return (() => { ${outputFiles[0]!.text}; return module.exports; })();`,
+    ["globalThis", "module", "require"],
+  );
+}
+let evaluate = await compile([shareOtherLayers]);
+
+/** From now on, the recipes of this test file share no module with the client, as if they came from another bundle. */
+export async function useSeparateCopy(): Promise<void> {
+  evaluate = await compile([]);
+}
 
 /** Evaluates the recipes anew, so that they have their own module state, timers and randomness, as in a process. */
 export function loadRecipes(time: Clock & Pick<Timer, "after">, rng: Rng, ids = rng): Recipes {
