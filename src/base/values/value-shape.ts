@@ -14,6 +14,22 @@ export interface Shape {
   readonly elements?: readonly Shape[];
 }
 
+export type Key = string | number;
+/** The keys and indexes that lead to a part of a value. */
+export type Place = readonly Key[];
+
+/** The fields of an object, or the elements of an array. */
+export function partsOf({ fields, elements }: Shape): (readonly [Key, Shape])[] {
+  return [...(fields ?? elements?.entries() ?? [])];
+}
+
+export function partAt(shape: Shape | undefined, place: Place): Shape | undefined {
+  return place.reduce<Shape | undefined>(
+    (part, key) => (typeof key === "number" ? part?.elements?.[key] : part?.fields?.get(key)),
+    shape,
+  );
+}
+
 const EVERYTHING = { depth: null, maxArrayLength: null, maxStringLength: null };
 
 export function shapeOf(value: unknown, ancestors: Set<unknown> = new Set()): Shape {

@@ -1,0 +1,50 @@
+// Finds the stored contents that an update's function does not see.
+import { allIn, contentsAt, type Origin } from "./value-origins.ts";
+import { partAt, type Shape } from "./value-shape.ts";
+
+/** Each trial reads the whole document, and the keys of a record can be many. */
+const TRIALS_MAX = 16;
+
+/**
+ * Returns the objects with unknown fields, the arrays that the schema has filtered, and the values that it has replaced.
+ * @param read resolves with what readers would get from a stored value, or with undefined if that is invalid
+ */
+export async function findHidden(
+  root: Origin,
+  read: (stored: unknown) => Promise<Shape | undefined>,
+): Promise<Set<Origin>> {
+  const all = allIn(root);
+  const hidden = new Set(all.filter(hasUnknownParts));
+  // A schema does not say whether it replaces a value, as `catch` does, or converts it, as from seconds to ms. Only in
+  // the first case does another value read the same. Fields are tried apart, because one may become invalid.
+  const altered = all.filter(isAltered);
+  const byName = Map.groupBy(altered, ({ place }) => contentsAt(place, ""));
+  const groups = byName.size <= TRIALS_MAX ? byName : Map.groupBy(altered, typesOf);
+  for (const group of groups.values()) {
+    const trial = await read(withOtherValues(root.stored!, new Set(group.map(({ stored }) => stored))));
+    for (const each of group) if (partAt(trial, each.place)?.print === each.read.print) hidden.add(each);
+  }
+  return hidden;
+}
+
+function hasUnknownParts({ read, stored }: Origin): boolean {
+  if (read.elements) return read.elements.length < (stored?.elements?.length ?? 0);
+  return stored?.fields?.keys().some((name) => read.fields?.has(name) === false) === true;
+}
+
+/** Whether the function gets another value than the stored primitive. A number's digits do not count. */
+function isAltered({ place, read, stored }: Origin): boolean {
+  if (place.length === 0 || stored === undefined || stored.fields || stored.elements) return false;
+  return stored.print !== read.print && Number(stored.print) !== Number.parseFloat(read.print);
+}
+
+const typesOf = ({ stored, read }: Origin): string => `${typeof stored!.value} ${typeof read.value}`;
+
+function withOtherValues(shape: Shape, chosen: ReadonlySet<Shape | undefined>): unknown {
+  const { value, print, fields, elements } = shape;
+  const number = Number(print);
+  if (chosen.has(shape)) return Number.isNaN(number) ? `${value}~` : number + (number < 0 ? -1 : 1);
+  if (elements) return elements.map((element) => withOtherValues(element, chosen));
+  if (!fields) return value;
+  return Object.fromEntries(Array.from(fields, ([name, field]) => [name, withOtherValues(field, chosen)]));
+}
