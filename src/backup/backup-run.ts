@@ -224,9 +224,10 @@ export class BackupRun {
       return true;
     } catch (error) {
       if (!isRejection(error, "log-gone")) throw error;
-      this.warnings.push(
-        `A full backup was needed, because the log does not reach back to the last one: ${error.message}`,
-      );
+      const reason = isRestoredSince(series.chain.at(-1)!.to, now)
+        ? "the tree was restored since the last one. That is expected after a restore"
+        : `the log does not reach back to the last one: ${error.message}`;
+      this.warnings.push(`A full backup was needed, because ${reason}`);
       return false;
     }
   }

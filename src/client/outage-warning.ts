@@ -9,6 +9,16 @@ const REPEAT_MS = 300_000;
 /** The states in which a client that has not ended tries to connect. */
 const DISCONNECTED: readonly ClientState[] = ["connecting", "suspended", "expired"];
 
+const AFTER_ROLLBACK = "If the servers' data was deleted or restored on purpose, restart this program";
+
+/** The client can prove a rollback only after a session timeout. Until then, it sees only rejected handshakes. */
+function mayBeRolledBack({ state, connectionFailures }: Client): boolean {
+  return (
+    state === "suspended" &&
+    connectionFailures.some(({ settingProblem }) => settingProblem?.code === "HANDSHAKE_REJECTED")
+  );
+}
+
 export interface OutageOptions extends Pick<ClientPorts, "clock" | "timer"> {
   readonly afterMs: number;
   /** Whether `connect` reports the failure of the first connection. */
@@ -26,7 +36,8 @@ export function warnOfOutages(client: Client, options: OutageOptions): void {
     cancel = timer.after(delayMs, () => {
       warnAfter(REPEAT_MS, sinceMs);
       const seconds = Math.round((clock.now().elapsedMs - sinceMs) / 1000);
-      options.warn(`not connected to ZooKeeper for ${seconds} s, and still trying: ${options.reason()}`);
+      const outage = `not connected to ZooKeeper for ${seconds} s, and still trying: ${options.reason()}`;
+      options.warn(mayBeRolledBack(client) ? `${outage}. ${AFTER_ROLLBACK}` : outage);
     });
   };
   const changed = (state: ClientState): void => {

@@ -38,7 +38,7 @@ function checkNumbers(path: string, text: string, isExempt?: (number: string) =>
   if (position === undefined) return;
   const step = isExempt
     ? "read it as text"
-    : "read long integers with bigintJsonCodec() of menagerie/recipes";
+    : "use bigintJsonCodec() of menagerie/recipes as a recipe's codec, or call its decode on the data of get";
   const message = `the number at position ${position} would be rounded: ${step}`;
   throw new InvalidDataError(message, path, [{ message }]);
 }

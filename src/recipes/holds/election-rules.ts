@@ -42,4 +42,5 @@ export function electionRules(kind: Layout | "latch", onMixture: (error: Error) 
 
 const MIXTURE =
   "the election has a mixture of candidates: a LeaderLatch, and a LeaderSelector, a Lock or `menagerie elect`. " +
-  "Use one kind, because Curator elects one leader of each";
+  "A Lock on this path waits for the leader, even in the leader's own process, so give it another path. " +
+  "Use one kind of candidate, because Curator elects one leader of each";

@@ -40,7 +40,7 @@ describe("menagerie backup and restore", () => {
       expect(await names(zk)).toBe("a c zookeeper");
       expect(await run("restore", { at: "0x3" }, "y")).toMatch(/^exit 0.*from zxid 0x8 on/s);
       expect(await names(await client())).toBe("a b zookeeper");
-      expect(await run("backup")).toMatch(/^exit 0\nA full backup was needed/);
+      expect(await run("backup")).toMatch(/^exit 0\nA full backup was needed, because the tree was restored/);
       expect(await run("verify")).toMatch(/^exit 0.*3 of 3 backups/s);
     },
   );

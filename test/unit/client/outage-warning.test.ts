@@ -51,6 +51,21 @@ it("names the cause of a long outage, repeats that rarely, and ignores a short o
   expect(ports.timers.size).toBe(0);
 });
 
+it("names the step after a wipe if the server of a session rejects its handshakes", async () => {
+  const { ports, warnings } = watchedClient(true);
+  ports.accept();
+  while (warnings.length === 0) {
+    const attempts = ports.dialed.length;
+    const { handler } = ports.dialed.at(-1)!;
+    if (attempts > 1) handler.opened();
+    ports.turn();
+    handler.closed({ kind: "lost", message: "closed the connection" });
+    await Promise.resolve();
+    while (ports.dialed.length === attempts) ports.tick();
+  }
+  expect(warnings[0]).toMatch(/for 15 s.*handshake.*deleted or restored on purpose, restart this program$/);
+});
+
 it("leaves the first connection to connect", async () => {
   const { warnings, refuseFor } = watchedClient(true);
   await refuseFor(20_000);
