@@ -82,6 +82,11 @@ export abstract class SessionMethods {
     return this.#shared.options.log;
   }
 
+  /** The `name` option, by which recipes name this process. @internal */
+  get recipeName(): string | undefined {
+    return this.#shared.options.name;
+  }
+
   /** An object that is the same for a client and its views. @internal */
   get connectionKey(): object {
     return this.#shared;

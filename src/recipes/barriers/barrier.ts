@@ -2,10 +2,11 @@ import { checkNoSurplus, type OptionsOf, options } from "../../base/arguments/in
 import type { Client } from "../../client/index.ts";
 import { znodeData } from "../../protocol/argument-schemas.ts";
 import { ignoreCode } from "../../protocol/is-code.ts";
-import { checkClientAndPath, checkNoOptions } from "../shared/argument-schemas.ts";
+import { checkClientAndPath } from "../shared/argument-schemas.ts";
 import { inTurn } from "../shared/conflicts.ts";
 import { Deadline, startDeadline, WAIT, type WaitOptions } from "../shared/deadline.ts";
 import { deleteCurrent } from "../shared/deletion.ts";
+import { REPORTS, type ReportOptions } from "../shared/report.ts";
 import { waitUntil } from "../shared/wakeup.ts";
 import { retryWrite, sendWrite } from "../shared/writes.ts";
 import { readIfExists } from "../shared/znode-calls.ts";
@@ -34,9 +35,10 @@ export class Barrier {
   readonly path: string;
   readonly #client: Client;
 
-  constructor(client: Client, path: string, ...none: readonly never[]) {
+  constructor(client: Client, path: string, options: ReportOptions = {}) {
+    checkNoSurplus("Barrier", arguments, 3);
     checkClientAndPath("Barrier", client, path);
-    checkNoOptions("Barrier", none);
+    REPORTS.validate(options, "Barrier");
     this.#client = client;
     this.path = path;
   }

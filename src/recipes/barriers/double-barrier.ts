@@ -6,6 +6,7 @@ import type { OwnedZnodeOptions } from "../holds/owned-znode.ts";
 import { checkClientAndPath, count, layout } from "../shared/argument-schemas.ts";
 import { Deadline, startDeadline, WAIT, type WaitOptions } from "../shared/deadline.ts";
 import { deleteZnode, type OwnedZnode, releaseOwned } from "../shared/deletion.ts";
+import { REPORTS } from "../shared/report.ts";
 import { waitUntil } from "../shared/wakeup.ts";
 import { readIfExists, readStat } from "../shared/znode-calls.ts";
 import { hexGuid } from "../shared/znode-path.ts";
@@ -18,6 +19,7 @@ export const DOUBLE_BARRIER = options({
   data: znodeData.default("", "empty"),
   /** Whether to interoperate with Curator's or kazoo's double barrier. Default: "curator". */
   layout,
+  ...REPORTS.fields,
 });
 /** Options for {@link DoubleBarrier}. */
 export interface DoubleBarrierOptions extends OptionsOf<typeof DOUBLE_BARRIER> {}

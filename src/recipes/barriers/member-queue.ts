@@ -4,11 +4,13 @@ import { znodeData } from "../../protocol/argument-schemas.ts";
 import { checkClientAndPath, count } from "../shared/argument-schemas.ts";
 import { Deadline, startDeadline, WAIT, type WaitOptions } from "../shared/deadline.ts";
 import { deleteCurrent, releaseOwned } from "../shared/deletion.ts";
+import { REPORTS } from "../shared/report.ts";
 import { Rendezvous } from "./rendezvous.ts";
 
 export const MEMBER_QUEUE = options({
   /** The number of members that must join before any of them proceeds. */
   members: count.required(),
+  ...REPORTS.fields,
 });
 /** Options for {@link MemberQueue}. */
 export interface MemberQueueOptions extends OptionsOf<typeof MEMBER_QUEUE> {}

@@ -9,6 +9,7 @@ import { Deadline } from "../shared/deadline.ts";
 import { abandonOwned, type OwnedZnode, releaseOwned } from "../shared/deletion.ts";
 import { isDenied } from "../shared/denials.ts";
 import type { Lifecycle } from "../shared/lifecycle.ts";
+import { withClientName } from "../shared/process-name.ts";
 import { twinError } from "../shared/report.ts";
 import { Wakeup, waitFor } from "../shared/wakeup.ts";
 
@@ -45,7 +46,7 @@ export class Campaign {
   readonly #demand = new Wakeup();
 
   constructor(client: Client, base: string, lifecycle: Lifecycle, options: CampaignOptions) {
-    this.id = options.id ?? crypto.randomUUID();
+    this.id = options.id ?? withClientName(client, crypto.randomUUID());
     this.#client = client;
     this.#base = base;
     this.#lifecycle = lifecycle;

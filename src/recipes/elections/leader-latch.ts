@@ -9,8 +9,11 @@ import { REPORTS } from "../shared/report.ts";
 import { Campaign } from "./campaign.ts";
 
 export const LEADER_LATCH = options({
-  /** The id under which this candidate appears in {@link LeaderLatch.participants}. Default: a random UUID. */
-  id: string.defaultText("a random UUID"),
+  /**
+   * The id under which this candidate appears in {@link LeaderLatch.participants}. Default: the client's name and a
+   * random UUID.
+   */
+  id: string.defaultText("the client's name and a random UUID"),
   ...HOLD.fields,
   ...REPORTS.fields,
 });

@@ -8,6 +8,8 @@ import { HOLD, Hold, type HoldOptions } from "../holds/hold.ts";
 import { checkClientAndPath, layout } from "../shared/argument-schemas.ts";
 import { Deadline, startDeadline, WAIT, type WaitOptions } from "../shared/deadline.ts";
 import { resumeAfterDenial } from "../shared/denials.ts";
+import { clientName } from "../shared/process-name.ts";
+import { REPORTS } from "../shared/report.ts";
 import { retryAcrossSessions, retryOverload } from "../shared/retry.ts";
 import { readStat } from "../shared/znode-calls.ts";
 
@@ -17,9 +19,10 @@ export const ACQUIRE_AS_STEP: unique symbol = Symbol("acquire as step");
 export const LOCK = options({
   /** Whether to name the znodes as Curator or as kazoo does, to interoperate with that library. Default: "curator". */
   layout,
-  /** The data to store in this contender's znode, typically a readable name of the process. Default: empty. */
-  data: znodeData.default("", "empty"),
+  /** The data to store in this contender's znode, typically a readable name. Default: the client's name. */
+  data: znodeData.defaultText("the client's name"),
   ...HOLD.fields,
+  ...REPORTS.fields,
 });
 /** Options for {@link Lock}, `ReadWriteLock` and `MultiLock`. */
 export interface LockOptions extends OptionsOf<typeof LOCK> {}
@@ -64,7 +67,7 @@ export class Lock {
   constructor(client: Client, path: string, options: LockOptions = {}) {
     checkNoSurplus("Lock", arguments, 3);
     checkClientAndPath("Lock", client, path);
-    const { layout, data, onSuspended } = LOCK.read(options, "Lock");
+    const { layout, data = clientName(client), onSuspended } = LOCK.read(options, "Lock");
     this.path = path;
     this.#client = client;
     this.#hold = { onSuspended };

@@ -9,6 +9,7 @@ import { createOwned } from "../holds/owned-znode.ts";
 import { checkClientAndPath } from "../shared/argument-schemas.ts";
 import { Deadline, WAIT, type WaitOptions } from "../shared/deadline.ts";
 import { resumeAfterDenial } from "../shared/denials.ts";
+import { clientName } from "../shared/process-name.ts";
 import { retry, retryOverload } from "../shared/retry.ts";
 import { LOCK, type LockOptions } from "./lock.ts";
 
@@ -72,7 +73,7 @@ export class ReadWriteLock {
     const provided = WAIT.validate(options, "ReadWriteLock.downgrade");
     write.signal.throwIfAborted();
     if (!write.isHeld || parentOf(write.path) !== this.path) return this.#acquireRead(provided);
-    const { layout, data, onSuspended } = this.#options;
+    const { layout, data = clientName(this.#client), onSuspended } = this.#options;
     const deadline = new Deadline(`the read lock ${this.path}`, provided);
     // The reader takes the writer's sequence number. At the end of the queue it would wait for other writers, which
     // in turn wait for `write`.
@@ -106,7 +107,7 @@ export class ReadWriteLock {
     blockerOf: ContentionRules["blockerOf"],
     options: WaitOptions,
   ): Promise<Hold> {
-    const { layout, data, onSuspended } = this.#options;
+    const { layout, data = clientName(this.#client), onSuspended } = this.#options;
     const rules = { layout, marker: MARKERS[layout][kind], blockerOf, isContender };
     const contention = new Contention(this.#client, this.path, rules, data);
     const deadline = new Deadline(`the ${kind} lock ${this.path}`, options);

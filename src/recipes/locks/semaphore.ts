@@ -10,6 +10,7 @@ import { type Deadline, startDeadline, type WaitOptions, withRollback } from "..
 import { abandonOwned, type OwnedZnode, releaseOwned } from "../shared/deletion.ts";
 import { resumeAfterDenial } from "../shared/denials.ts";
 import { pendingCleanups } from "../shared/pending-cleanups.ts";
+import { clientName } from "../shared/process-name.ts";
 import {
   isSession,
   isSessionExpired,
@@ -176,7 +177,7 @@ export class Semaphore {
   }
 
   #create(deadline: Deadline): Promise<OwnedZnode> {
-    const { layout, data } = this.#options;
+    const { layout, data = clientName(this.#client) } = this.#options;
     const options =
       layout === "curator"
         ? ({ prefix: `_c_${crypto.randomUUID()}-lease-`, mode: "ephemeral-sequential", data } as const)

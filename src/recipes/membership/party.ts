@@ -4,14 +4,15 @@ import { childOf } from "../../protocol/path.ts";
 import { checkClientAndPath, znodeName } from "../shared/argument-schemas.ts";
 import { startDeadline, type WaitOptions } from "../shared/deadline.ts";
 import { OPEN } from "../shared/lifecycle.ts";
+import { clientName } from "../shared/process-name.ts";
 import { REPORTS } from "../shared/report.ts";
 import { childrenIfExists, mapCalls, readIfExists } from "../shared/znode-calls.ts";
 import { hexGuid, textOf } from "../shared/znode-path.ts";
 import { PersistentNode } from "./persistent-node.ts";
 
 export const PARTY = options({
-  /** The name under which this member is listed. Default: empty. */
-  identifier: string.default("", "empty"),
+  /** The name under which this member is listed. Default: the client's name. */
+  identifier: string.defaultText("the client's name"),
   /**
    * Where the identifier is stored. "party" stores it in the znode's data. "shallow" stores it in the znode's name, so
    * listing the members takes only one request. Default: "party".
@@ -43,8 +44,11 @@ export class Party implements AsyncDisposable {
   constructor(client: Client, path: string, options: PartyOptions = {}) {
     checkNoSurplus("Party", arguments, 3);
     checkClientAndPath("Party", client, path);
-    const { identifier, kind, onError, onWarning } = PARTY.read(options, "Party");
-    if (kind === "shallow" && identifier !== "") znodeName.check(identifier, "Party", "identifier");
+    const { identifier: given, kind, onError, onWarning } = PARTY.read(options, "Party");
+    // A client's name may have characters that a znode's name cannot.
+    const identifier =
+      given ?? (kind === "shallow" ? clientName(client).replace(/[^ -.0-~]/g, "_") : clientName(client));
+    if (kind === "shallow" && given) znodeName.check(identifier, "Party", "identifier");
     this.path = path;
     this.identifier = identifier;
     this.#isShallow = kind === "shallow";

@@ -15,6 +15,7 @@ import { checkClientAndPath, znodeName } from "../shared/argument-schemas.ts";
 import { Deadline, startDeadline, type WaitOptions } from "../shared/deadline.ts";
 import { deleteOwned } from "../shared/deletion.ts";
 import { Lifecycle } from "../shared/lifecycle.ts";
+import { processName } from "../shared/process-name.ts";
 import { REPORTS } from "../shared/report.ts";
 import { awaitCleanup } from "../shared/shutdown.ts";
 import { HandlerHealth } from "./handler-health.ts";
@@ -47,8 +48,11 @@ export const PARTITION_WORKER = options({
   partitions: listOf(znodeName, "names").required(),
   /** Called with each partition that this worker gets and its `Hold`. It must return when the hold's signal aborts. */
   handler: callable<PartitionHandler>().required(),
-  /** This worker's name in reports, ideally the same after a restart. Default: host name and process id. */
-  identifier: nonEmptyString.defaultText("host name and process id"),
+  /**
+   * This worker's name in reports, ideally the same after a restart. Default: the client's name, host name and process
+   * id.
+   */
+  identifier: nonEmptyString.defaultText("the client's name, host name and process id"),
   /** How long a handler may take to return before it is reported, and before `close` stops waiting. Default: 10000. */
   stopTimeoutMs: duration.default(10_000),
   ...HOLD.fields,
@@ -94,7 +98,7 @@ export class PartitionWorker implements AsyncDisposable {
     checkClientAndPath("PartitionWorker", client, path);
     const settings = PARTITION_WORKER.read(options, "PartitionWorker");
     const host = hostname();
-    const { identifier = `${host}:${process.pid}` } = settings;
+    const { identifier = processName(client) } = settings;
     this.path = path;
     this.identifier = identifier;
     this.#accepted = new Set(settings.partitions);

@@ -20,7 +20,8 @@ import { Deadline, startDeadline, type WaitOptions } from "../shared/deadline.ts
 import { failureText } from "../shared/failure-text.ts";
 import { Lifecycle } from "../shared/lifecycle.ts";
 import { Mutex } from "../shared/mutex.ts";
-import { ERRORS } from "../shared/report.ts";
+import { processName } from "../shared/process-name.ts";
+import { REPORTS } from "../shared/report.ts";
 import { awaitCleanup, settlesWithin } from "../shared/shutdown.ts";
 import { waitWhileConnected } from "../shared/writes.ts";
 import { hexGuid } from "../shared/znode-path.ts";
@@ -36,8 +37,11 @@ import {
 import { MissedRunError } from "./missed-run-error.ts";
 
 export const SCHEDULED_JOB = options({
-  /** This machine's name in the record of the last run, and of the machines that fail. Default: host name and process id. */
-  identifier: nonEmptyString.defaultText("host name and process id"),
+  /**
+   * This machine's name in the record of the last run, and of the machines that fail. Default: the client's name, host
+   * name and process id.
+   */
+  identifier: nonEmptyString.defaultText("the client's name, host name and process id"),
   /** How long a due time waits for the ensemble before it is skipped. Default: 60000. */
   startWithinMs: duration.default(60_000),
   /** How long `close` lets a run continue before it aborts the run's signal. Default: 0. */
@@ -49,7 +53,7 @@ export const SCHEDULED_JOB = options({
    * immediately. With "keep", a run that is cut off never stops. Default: "grace".
    */
   onSuspended: onSuspended.default("grace"),
-  ...ERRORS.fields,
+  ...REPORTS.fields,
 });
 /** Options for {@link ScheduledJob} and `CronCoordinator`. */
 export interface ScheduledJobOptions extends OptionsOf<typeof SCHEDULED_JOB> {}
@@ -223,7 +227,7 @@ export class ScheduledJob implements AsyncDisposable {
     const claim: Claim = {
       id: hexGuid(),
       dueMs,
-      identifier: identifier ?? `${hostname()}:${process.pid}`,
+      identifier: identifier ?? processName(this.#client),
       machine: identifier ?? hostname(),
       hasFailed: this.#hasFailed,
       startWithinMs,

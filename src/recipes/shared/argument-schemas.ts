@@ -1,13 +1,4 @@
-import {
-  checkNoSurplus,
-  integer,
-  isBytes,
-  mustBe,
-  oneOf,
-  options,
-  Schema,
-  typed,
-} from "../../base/arguments/index.ts";
+import { integer, isBytes, mustBe, oneOf, Schema, typed } from "../../base/arguments/index.ts";
 import type { Client } from "../../client/index.ts";
 import { type Data, znodePath } from "../../protocol/argument-schemas.ts";
 import { validatePath } from "../../protocol/path.ts";
@@ -59,15 +50,4 @@ export function checkClientAndPath(call: string, client: unknown, path: unknown)
 /** Copies binary data that is needed later, because the caller may modify or transfer its buffer in the meantime. */
 export function ownData<D extends Data>(data: D): D {
   return (isBytes(data) ? new Uint8Array(data) : data) as D;
-}
-
-const NONE = options({});
-
-/**
- * Checks the arguments after the path of a recipe that has no options.
- * @throws MisuseError if there is an option or another argument
- */
-export function checkNoOptions(call: string, rest: readonly unknown[]): void {
-  NONE.validate(rest[0], call);
-  checkNoSurplus(call, rest, 1);
 }

@@ -15,11 +15,11 @@ import {
 import { znodeData } from "../../protocol/argument-schemas.ts";
 import { ignoreCode, isCode } from "../../protocol/is-code.ts";
 import { childOf } from "../../protocol/path.ts";
-import { checkClientAndPath, checkNoOptions, znodeName } from "../shared/argument-schemas.ts";
+import { checkClientAndPath, znodeName } from "../shared/argument-schemas.ts";
 import { Deadline, startDeadline, type WaitOptions, withRollback } from "../shared/deadline.ts";
 import { deleteSubtree } from "../shared/deletion.ts";
 import { resumeAfterDenial } from "../shared/denials.ts";
-import { report } from "../shared/report.ts";
+import { type ErrorSink, REPORTS, type ReportOptions, report } from "../shared/report.ts";
 import { outcomeOf } from "../shared/retry.ts";
 import { waitFor } from "../shared/wakeup.ts";
 import {
@@ -66,10 +66,12 @@ export class TwoPhaseCommit {
   readonly path: string;
   readonly #client: Client;
   readonly #guard: TransactionGuard;
+  readonly #errors: ErrorSink;
 
-  constructor(client: Client, path: string, ...none: readonly never[]) {
+  constructor(client: Client, path: string, options: ReportOptions = {}) {
+    checkNoSurplus("TwoPhaseCommit", arguments, 3);
     checkClientAndPath("TwoPhaseCommit", client, path);
-    checkNoOptions("TwoPhaseCommit", none);
+    this.#errors = { client, ...REPORTS.read(options, "TwoPhaseCommit") };
     this.#client = client;
     this.#guard = new TransactionGuard(client);
     this.path = path;
@@ -169,7 +171,7 @@ export class TwoPhaseCommit {
     } catch (limit) {
       if (!(await waitWhileConnected(client, decided, 2 * REPLY_GRACE_MS))) {
         hasRejected = true;
-        decided.catch((error) => report(`the decision of ${this.path} was not stored`, error, { client }));
+        decided.catch((error) => report(`the decision of ${this.path} was not stored`, error, this.#errors));
         throw withRollback(client, limit as ZooKeeperError).withOutcome("unknown");
       }
     }

@@ -2,12 +2,14 @@ import { aFunction, checkNoSurplus, type OptionsOf, options } from "../../base/a
 import type { Client } from "../../client/index.ts";
 import { bigint, checkClientAndPath } from "../shared/argument-schemas.ts";
 import { startDeadline, WAIT, type WaitOptions } from "../shared/deadline.ts";
+import { REPORTS } from "../shared/report.ts";
 import { type Counted, INT64 } from "./counter.ts";
 import { SharedValue } from "./shared-value.ts";
 
 export const ATOMIC_LONG = options({
   /** The value to start from if the znode does not exist yet. Default: 0n. */
   initial: bigint.default(0n, "0n"),
+  ...REPORTS.fields,
 });
 /** Options for {@link AtomicLong}. */
 export interface AtomicLongOptions extends OptionsOf<typeof ATOMIC_LONG> {}

@@ -4,6 +4,7 @@ import { type Client, InvalidDataError, MisuseError } from "../../client/index.t
 import { checkClientAndPath, number } from "../shared/argument-schemas.ts";
 import type { ValueCodec } from "../shared/codecs.ts";
 import { WAIT, type WaitOptions } from "../shared/deadline.ts";
+import { REPORTS } from "../shared/report.ts";
 import { textOf, utf8 } from "../shared/znode-path.ts";
 import { SharedValue } from "./shared-value.ts";
 
@@ -16,6 +17,7 @@ export const COUNTER = options({
    * "kazoo".
    */
   layout: oneOf("kazoo", "curator").default("kazoo"),
+  ...REPORTS.fields,
 });
 /** Options for {@link Counter}. */
 export interface CounterOptions extends OptionsOf<typeof COUNTER> {}

@@ -11,7 +11,7 @@ import { retryConflicts } from "../shared/conflicts.ts";
 import { Deadline, startDeadline, type WaitOptions, withRollback } from "../shared/deadline.ts";
 import { followPath } from "../shared/followed-path.ts";
 import { Lifecycle, type Work } from "../shared/lifecycle.ts";
-import { ERRORS, type ErrorOptions } from "../shared/report.ts";
+import { REPORTS, type ReportOptions } from "../shared/report.ts";
 import { isInterrupted, outcomeOf, retryAcrossSessions } from "../shared/retry.ts";
 import { isSameWrite } from "../shared/same-write.ts";
 import {
@@ -56,7 +56,7 @@ export class SharedValue<T = Uint8Array, Input = Uninferred<T>> implements Async
   readonly #codec: ValueCodec<T>;
   /** Set instead of the codec if the constructor was given options or a JSON codec. */
   readonly #format: ValueFormat<T> | undefined;
-  readonly #errors: ErrorOptions = {};
+  readonly #errors: ReportOptions = {};
   readonly #initial: T;
   readonly #watches = new Set<Lifecycle>();
 
@@ -84,8 +84,10 @@ export class SharedValue<T = Uint8Array, Input = Uninferred<T>> implements Async
     checkClientAndPath("SharedValue", client, path);
     if (isOptions(codec)) {
       const provided = VALUES.validate(codec, "SharedValue");
-      this.#format = new ValueFormat(provided);
       this.#errors = provided;
+      // Handlers alone do not change how the value is stored.
+      if ("schema" in codec || "codec" in codec) this.#format = new ValueFormat(provided);
+      else codec = RAW as unknown as ValueCodec<T>;
     } else {
       aCodec.check(codec, "SharedValue", "codec");
       if (isJsonCodec(codec as ValueCodec<T>)) this.#format = new ValueFormat({ codec });
@@ -197,11 +199,11 @@ export class SharedValue<T = Uint8Array, Input = Uninferred<T>> implements Async
    */
   async watch(
     listener: (value: Versioned<T>) => void,
-    options: ErrorOptions = {},
+    options: ReportOptions = {},
   ): Promise<() => Promise<void>> {
     checkNoSurplus("SharedValue.watch", arguments, 2);
     aFunction.check(listener, "SharedValue.watch", "listener");
-    const onError = ERRORS.validate(options, "SharedValue.watch").onError ?? this.#errors.onError;
+    const onError = REPORTS.validate(options, "SharedValue.watch").onError ?? this.#errors.onError;
     const what = `watching ${this.path}`;
     const lifecycle = new Lifecycle(this.#client, what, { onError });
     let isLoaded = false;
@@ -339,7 +341,7 @@ function isOptions(value: unknown): value is ValueOptions<unknown> {
     typeof value === "object" &&
     value !== null &&
     !("decode" in value) &&
-    ("schema" in value || "codec" in value)
+    Object.keys(VALUES.fields).some((name) => name in value)
   );
 }
 

@@ -23,7 +23,7 @@ import { PRIORITY_QUEUE, QUEUE } from "../../../src/recipes/queues/queue.ts";
 import { WORK } from "../../../src/recipes/queues/queue-worker.ts";
 import { WORKER_QUEUE_PAUSE, WORKER_QUEUE_PUT } from "../../../src/recipes/queues/worker-queue.ts";
 import { SCHEDULED_JOB } from "../../../src/recipes/scheduling/scheduled-job.ts";
-import { ERRORS } from "../../../src/recipes/shared/report.ts";
+import { REPORTS } from "../../../src/recipes/shared/report.ts";
 import { VALUES } from "../../../src/recipes/shared/value-format.ts";
 import { ATOMIC_LONG } from "../../../src/recipes/values/atomic-long.ts";
 import { COUNTER } from "../../../src/recipes/values/counter.ts";
@@ -162,7 +162,7 @@ export const TABLES: Readonly<Record<string, Readonly<Record<string, readonly Ta
       ["liveConfig(client, path, options)", "caches/live-config", "LIVE_CONFIG", LIVE_CONFIG],
     ],
     Caches: [["new TreeCache(client, path, options)", "caches/tree-cache", "TREE_CACHE", TREE_CACHE]],
-    SharedValue: [["watch(listener, options)", "shared/report", "ERRORS", ERRORS]],
+    SharedValue: [["watch(listener, options)", "shared/report", "REPORTS", REPORTS]],
     "Counter and AtomicLong": [
       ["new Counter(client, path, options)", "values/counter", "COUNTER", COUNTER],
       ["new AtomicLong(client, path, options)", "values/atomic-long", "ATOMIC_LONG", ATOMIC_LONG],

@@ -425,7 +425,7 @@ it("messages state the problem, the actual value and the likely intent", () => {
     'Semaphore has no option "maxLease": did you mean "maxLeases"?',
   );
   expect(() => new Barrier(client, "/b", wrong(42))).toThrow(
-    "Barrier: options must be left out, not a number (42)",
+    "Barrier: options must be an object with onError, onWarning, not a number (42)",
   );
   expect(() => new SetPartitioner(client, "/s", { items: ["a", "b/c"] })).toThrow(
     'SetPartitioner: items[1] must be a znode\'s name, without "/", not "b/c": it has a "/"',
