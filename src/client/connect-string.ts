@@ -117,16 +117,17 @@ export interface ConnectTarget extends ConnectString {
 /** Like {@link parseConnectString}, but also accepts `dns-srv://name[/chroot]` (ZOOKEEPER-4956). */
 export function parseConnectTarget(text: string): ConnectTarget {
   if (!SRV_SCHEME.test(text)) return parseConnectString(text);
-  const { hosts: srvName, chroot } = splitChroot(text.replace(SRV_SCHEME, ""));
+  const { hosts: srvName, chroot } = splitChroot(text.replace(SRV_SCHEME, ""), "dns-srv://");
   if (!/^[\w-]+(\.[\w-]+)*\.?$/.test(srvName))
     throw new MisuseError(`"${text}" must name one SRV record, without a port: write dns-srv://name/chroot`);
   return { servers: [], chroot, srvName };
 }
 
-function splitChroot(text: string): { hosts: string; chroot: string } {
+function splitChroot(text: string, scheme = ""): { hosts: string; chroot: string } {
   const slash = text.indexOf("/");
   if (slash < 0) return { hosts: text, chroot: "" };
   const chroot = text.slice(slash);
+  rejectMistakenChroot(scheme, text.slice(0, slash), chroot);
   const reason = validatePath(chroot);
   if (reason !== undefined)
     throw new MisuseError(`the chroot "${chroot}" of the connect string is not a path: ${reason}`);
@@ -167,12 +168,23 @@ function mistakeIn(part: string): string | undefined {
 }
 
 /**
- * Returns a hint if the chroot appears to contain more servers, or undefined otherwise. For example, `a:1/app,b:2/app`
- * means one server with the chroot `/app,b:2/app`, here as in Apache's client.
+ * Apache's client reads `a:1/app,b:2/app` as one server with the chroot `/app,b:2/app`, and keeps a blank at the end.
+ * Such a client has a tree of its own, so it would get a lock that another one holds.
  */
-export function chrootWarning(chroot: string): string | undefined {
-  if (!/,[^,/]+:\d+(\/|,|$)/.test(chroot)) return undefined;
-  return `all of "${chroot}" is the chroot: write it once, after the last server, as in a:2181,b:2181/app`;
+function rejectMistakenChroot(scheme: string, hosts: string, chroot: string): void {
+  const hasServers = /,[^,/]+:\d+\s*(\/|,|$)/.test(chroot);
+  if (!hasServers && chroot === chroot.trimEnd()) return;
+  const entries = hasServers ? (hosts + chroot).split(",") : [hosts + chroot];
+  const servers = entries.map((entry) => entry.split("/")[0]!.trim()).filter((server) => server !== "");
+  const paths = new Set(entries.flatMap((entry) => /\/.*/s.exec(entry.trimEnd())?.[0] ?? []));
+  const corrected = Array.from(
+    paths,
+    (path) => `"${scheme}${withoutUserInfo(servers.join(","))}${path}"`,
+  ).join(" or ");
+  const problem = hasServers ? "contains a server, but belongs once after the last" : "ends in a blank";
+  throw new MisuseError(
+    `the chroot "${withoutUserInfo(chroot)}" of the connect string ${problem}: write ${corrected}`,
+  );
 }
 
 function parsePort(text: string | undefined, part: string): number | undefined {

@@ -6,7 +6,6 @@ import { OpCode, opName, Xid } from "../../protocol/opcode.ts";
 import { byOpcode } from "../../protocol/operations/by-opcode.ts";
 import { withoutChroot } from "../../protocol/path.ts";
 import { ZXID_ZERO, type Zxid } from "../../protocol/zxid.ts";
-import { chrootWarning } from "../connect-string.ts";
 import {
   AuthFailedError,
   KeeperError,
@@ -337,8 +336,6 @@ function partialHint({ op, extra }: Call, value: unknown): string | undefined {
 }
 
 function chrootHint(chroot: string, { op }: Call): string {
-  const warning = chrootWarning(chroot);
-  if (warning !== undefined) return warning;
   const advice = opName(op)?.startsWith("create") ? ": use createAll, or the option parents" : "";
   return `the znode or its parent does not exist below the chroot ${chroot}${advice}; if the chroot itself is missing, ensurePath("/") creates it`;
 }

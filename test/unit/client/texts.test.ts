@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { formatAcl, formatPerms, OPEN_ACL, Perms, parseAcl, parsePerms } from "../../../src/client/acl.ts";
-import { chrootWarning, formatAddress, parseConnectString } from "../../../src/client/connect-string.ts";
+import { formatAddress, parseConnectString } from "../../../src/client/connect-string.ts";
 import { parseEnsembleConfig } from "../../../src/client/ensemble-config.ts";
 import { KeeperError, MisuseError } from "../../../src/client/errors.ts";
 import { Stat } from "../../../src/protocol/records/data.ts";
@@ -72,11 +72,17 @@ describe("connect strings", () => {
     );
   });
 
-  it("a chroot that looks like more servers is reported", () => {
-    const { servers, chroot } = parseConnectString("a:1/app,b:2/app");
-    expect([servers.length, chroot]).toEqual([1, "/app,b:2/app"]);
-    expect(chrootWarning(chroot)).toMatch(/^all of "\/app,b:2\/app" is the chroot: write it once/);
-    expect(["", "/app", "/a,b", "/a:1/b,c"].map(chrootWarning).filter(Boolean)).toEqual([]);
+  it.each([
+    ["a:1/app,b:2/app", '"a:1,b:2/app"'],
+    ["a:1/app/x, [::1]:2/app/x ,c:3", '"a:1,[::1]:2,c:3/app/x"'],
+    ["a:1/app,b:2/other", '"a:1,b:2/app" or "a:1,b:2/other"'],
+    ["a:1,b:2/app,x ", '"a:1,b:2/app,x"'],
+  ])("the chroot of %j is refused with the corrected string", (text, corrected) => {
+    expect(() => parseConnectString(text)).toThrow(`: write ${corrected}`);
+  });
+
+  it.each(["/a,b", "/a:1/b,c", "/a b"])("%s is an ordinary chroot", (chroot) => {
+    expect(parseConnectString(`a:1${chroot}`).chroot).toBe(chroot);
   });
 
   it("addresses with colons get brackets", () => {
