@@ -1,4 +1,4 @@
-import stringWidth from "string-width";
+import { textWidth } from "./text-width.ts";
 
 /** How {@link formatTable} lays out its columns. */
 export interface TableLayout {
@@ -16,11 +16,11 @@ export function formatTable(
   const widths: number[] = [];
   for (const row of rows)
     for (const [column, cell] of row.entries())
-      widths[column] = Math.max(widths[column] ?? 0, stringWidth(cell));
+      widths[column] = Math.max(widths[column] ?? 0, textWidth(cell));
   let end = -2;
   const count = Math.max(1, widths.filter((width) => (end += width + 2) <= widthMax).length);
   const pad = (cell: string, column: number): string => {
-    const padding = " ".repeat(widths[column]! - stringWidth(cell));
+    const padding = " ".repeat(widths[column]! - textWidth(cell));
     return rightAligned.includes(column) ? padding + cell : cell + padding;
   };
   return rows.map((row) => row.slice(0, count).map(pad).join("  ").trimEnd());

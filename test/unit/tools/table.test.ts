@@ -1,4 +1,4 @@
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { formatTable } from "../../../src/tools/table.ts";
 
 test.each([
@@ -26,4 +26,15 @@ test("wide and combining characters keep the columns aligned", () => {
       ["e\u0301", "3"],
     ]),
   ).toEqual(["北京  1", "abc   2", "e\u0301     3"]);
+});
+
+test("colours take no room, and no text needs the segmenter that small ICU lacks", () => {
+  using segment = vi.spyOn(Intl.Segmenter.prototype, "segment");
+  expect(
+    formatTable([
+      ["\u001b[31mä\u001b[0m", "1"],
+      ["🙂é", "2"],
+    ]),
+  ).toEqual(["\u001b[31mä\u001b[0m    1", "🙂é  2"]);
+  expect(segment).not.toHaveBeenCalled();
 });

@@ -1,0 +1,16 @@
+import { stripVTControlCharacters } from "node:util";
+import { eastAsianWidth } from "get-east-asian-width";
+
+const WITHOUT_WIDTH = /[\p{Cc}\p{Cf}\p{Me}\p{Mn}]/gu;
+
+/**
+ * The number of columns that text takes on a terminal. `Intl.Segmenter` would be more exact for joined emoji, but it
+ * crashes a Node.js that was built with small ICU.
+ */
+export function textWidth(text: string): number {
+  if (/^[ -~]*$/.test(text)) return text.length;
+  let width = 0;
+  for (const character of stripVTControlCharacters(text).replace(WITHOUT_WIDTH, ""))
+    width += eastAsianWidth(character.codePointAt(0)!);
+  return width;
+}
