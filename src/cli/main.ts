@@ -22,7 +22,7 @@ process.exit(
     variables: process.env,
     output: processOutput,
     prompt: async () => (await import("./frame/terminal-prompt.ts")).terminalPrompt(),
-    readInput: async () => (await import("node:stream/consumers")).buffer(process.stdin),
+    readInput: async () => (await import("./frame/read-input.ts")).readInputStream(process.stdin),
     isInputRedirected: () => process.stderr.isTTY && statStream(0)?.isCharacterDevice() === false,
   }),
 );

@@ -352,7 +352,7 @@ describe("export, import and diff", () => {
   });
 
   it.each([
-    [["import", "/no/such/file"], /^cannot read \/no\/such\/file: ENOENT/],
+    [["import", "/no/such/file"], /^Cannot read \/no\/such\/file: ENOENT/],
     [["export", "/", "/no/such/file"], /^cannot write \/no\/such\/file: ENOENT/],
     [["diff", "/", "nowhere"], /^"nowhere" is neither a file nor host:port/],
   ])("%j", async (args, text) => {

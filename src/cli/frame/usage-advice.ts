@@ -32,6 +32,9 @@ export function withUsageAdvice(
       .map((name) => MEANT_FLAGS.get(name))
       .find((name) => name !== undefined && known.includes(name));
     if (meant !== undefined) return advised(`(Did you mean ${meant}?)`);
+    const takesData = path.at(-1)!.args?.some(({ syntax }) => syntax === "[data]");
+    if (takesData && !message.includes("Did you mean"))
+      return advised(`If it is the data, write -- before it, after all options. See ${help}.`);
     if (!message.includes("Did you mean")) return advised(`Remove it, or see ${help}.`);
   }
   if (line.startsWith("error: too many arguments"))

@@ -1,4 +1,4 @@
-import { readFile, stat } from "node:fs/promises";
+import { stat } from "node:fs/promises";
 import { checkDeletable, deleteSubtree } from "../../../actions/delete.ts";
 import { createOrReplace } from "../../../actions/put.ts";
 import { checkedTypedAcl, planAclChange, writeAcls } from "../../../actions/set-acl.ts";
@@ -12,6 +12,7 @@ import { CliError, CliExit } from "../../frame/cli-error.ts";
 import type { Invocation, ProgramContext } from "../../frame/definition.ts";
 import type { SessionFlags } from "../../frame/flags.ts";
 import { checkPath } from "../../frame/path-check.ts";
+import { readInputFile } from "../../frame/read-input.ts";
 import { MENAGERIE_WORDING } from "../../frame/wording.ts";
 import { withProgressBar } from "../../print/progress-bar.ts";
 import { statJson } from "../../print/stat-text.ts";
@@ -46,7 +47,8 @@ export interface DeleteFlags extends AclFlags {
 
 /** Reads a file, or standard input for `-`. @throws CliError */
 export function readFileOrInput(file: string, { readInput }: ProgramContext): Promise<Uint8Array> {
-  return (file === "-" ? readInput() : readFile(file)).catch(({ message }: Error) => {
+  if (file !== "-") return readInputFile(file);
+  return readInput().catch(({ message }: Error) => {
     throw new CliError(`Cannot read ${file}: ${message}`);
   });
 }

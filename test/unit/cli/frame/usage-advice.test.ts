@@ -12,6 +12,11 @@ test.each([
   ["get -w /a", "Remove it, or see menagerie get --help."],
   ["get -r /a", "Remove it, or see menagerie get --help."],
   ["acl get -w /a", "Remove it, or see menagerie acl get --help."],
+  ["set /a -Xmx1g", "If it is the data, write -- before it, after all options. See menagerie set --help."],
+  [
+    "create /a -----BEGIN",
+    "If it is the data, write -- before it, after all options. See menagerie create --help.",
+  ],
   ["ls /a /b", "Remove the surplus ones, or quote an argument that has spaces. See menagerie ls --help."],
   ["watch -- /a", "Write it before --, which begins your command."],
 ])("%s is answered with its next step", async (line, advice) => {

@@ -132,7 +132,7 @@ test("an export file may be gzipped without a warning, and a damaged or missing 
   expect(decodeExport(gzipSync(text), "f", warn).root).toBe("/é");
   expect(warn).not.toHaveBeenCalled();
   expect(() => decodeExport(gzipSync(text).subarray(0, 20), "f")).toThrow(/^f is a damaged gzip file/);
-  await expect(readExport(import.meta.dirname)).rejects.toThrow(`cannot read ${import.meta.dirname}`);
+  await expect(readExport(import.meta.dirname)).rejects.toThrow(`Cannot read ${import.meta.dirname}`);
   await expect(readExport(import.meta.filename)).rejects.toThrow(`${import.meta.filename} is not JSON`);
 });
 
