@@ -12,11 +12,9 @@ const DISCONNECTED: readonly ClientState[] = ["connecting", "suspended", "expire
 const AFTER_ROLLBACK = "If the servers' data was deleted or restored on purpose, restart this program";
 
 /** The client can prove a rollback only after a session timeout. Until then, it sees only rejected handshakes. */
-function mayBeRolledBack({ state, connectionFailures }: Client): boolean {
-  return (
-    state === "suspended" &&
-    connectionFailures.some(({ settingProblem }) => settingProblem?.code === "HANDSHAKE_REJECTED")
-  );
+function mayBeRolledBack({ state, rollback, connectionFailures }: Client): boolean {
+  const isRejected = connectionFailures.some(({ kind }) => kind === "rejected");
+  return state === "suspended" && isRejected && rollback === undefined;
 }
 
 export interface OutageOptions extends Pick<ClientPorts, "clock" | "timer"> {

@@ -1,10 +1,10 @@
 import { expect, test } from "vitest";
-import { createPrng } from "../../../src/base/prng.ts";
-import { encodeJson, validate } from "../../../src/base/values/codecs.ts";
-import { InvalidDataError } from "../../../src/base/values/invalid-data-error.ts";
-import { parseVerbatim } from "../../../src/base/values/json-text.ts";
-import { updateValue } from "../../../src/base/values/value-update.ts";
-import { IS_FULL_TIER } from "../../support/suites/tiers.ts";
+import { createPrng } from "../../../../src/base/prng.ts";
+import { encodeJson, validate } from "../../../../src/base/values/codecs.ts";
+import { InvalidDataError } from "../../../../src/base/values/invalid-data-error.ts";
+import { parseVerbatim } from "../../../../src/base/values/json-text.ts";
+import { updateValue } from "../../../../src/base/values/value-update.ts";
+import { IS_FULL_TIER } from "../../../support/suites/tiers.ts";
 import {
   byName,
   type Document,
@@ -13,7 +13,7 @@ import {
   randomFeatures,
   STYLES,
   schemaOf,
-} from "../../support/update-cases.ts";
+} from "../../../support/update-cases.ts";
 
 const SEEDS = IS_FULL_TIER ? 4000 : 250;
 const encode = (value: unknown): string => encodeJson(value, "update");
