@@ -1,4 +1,5 @@
-// An operator blocks the client that destroyed the data, and then restores. The restore must not lift that block.
+// An operator blocks the client that destroyed the data, and then restores. The restore must not lift that block,
+// nor revive a password of the administrator that has been replaced.
 import { type RuleZnode, readStoredRules } from "../core/access/rules/stored-rules.ts";
 import type { DataTree } from "../core/tree/data-tree.ts";
 import { NO_CHANGE_SINK, NO_NODE } from "../core/tree/tree-types.ts";
@@ -15,54 +16,72 @@ export interface RestoredRules {
   readonly kept: readonly RuleZnode[];
   /** The rules of another ensemble's backup, which its data needs. */
   readonly added: readonly RuleZnode[];
-  /** The rules of the backup that this ensemble has removed since. */
+  /** The rules that this ensemble has removed together with their subtrees, and that return with them. */
+  readonly returned: readonly RuleZnode[];
+  /** The other rules of the backup that this ensemble has removed since. */
   readonly omitted: readonly RuleZnode[];
 }
 
-/** Writes the present rules into a restored tree that no server uses yet. Repeating it changes nothing. */
+/**
+ * Writes the present administrators and rules into a restored tree that no server uses yet. Repeating it changes
+ * nothing.
+ */
 export function keepRules(current: DataTree, restored: DataTree): RestoredRules {
+  keepAdministrators(current, restored);
   const kept = readStoredRules(current);
   const saved = readStoredRules(restored);
   const parent = current.lookup(RULES_PATH);
   const savedParent = restored.lookup(RULES_PATH);
-  if (parent === NO_NODE) return { kept, added: saved, omitted: [] };
+  if (parent === NO_NODE) return { kept, added: saved, returned: [], omitted: [] };
   // The time of an ensemble's first rule identifies it, because no restore changes that.
   const firstMs = savedParent === NO_NODE ? current.ctime(parent) : restored.ctime(savedParent);
   const others = saved.filter(
     ({ stored }) => !kept.some((each) => JSON.stringify(each.stored) === JSON.stringify(stored)),
   );
-  const [added, omitted] = firstMs === current.ctime(parent) ? [[], others] : [others, []];
+  const [added, removed] = firstMs === current.ctime(parent) ? [[], others] : [others, []];
+  // Removing the rule of a deleted subtree was no decision to publish its data, unless another rule has taken over.
+  const returns = (znode: RuleZnode): boolean =>
+    restrictsReads(znode) &&
+    current.lookup(znode.rule!.name) === NO_NODE &&
+    restored.lookup(znode.rule!.name) !== NO_NODE &&
+    !kept.some((each) => restrictsReads(each) && each.rule!.name === znode.rule!.name);
+  const returned = removed.filter(returns);
   const next = current.cversion(parent);
   const copies = [
     { ...copyOf(current, RULES_PATH, restored.cversion(restored.lookup(CONFIG_PATH)) || 1), time: firstMs },
     ...kept.map(({ path }) => copyOf(current, path, next)),
-    ...added.map(({ path }, at) => ({
+    ...[...added, ...returned].map(({ path }, at) => ({
       ...copyOf(restored, path, next + at + 1),
       path: childOf(RULES_PATH, RULE_PREFIX + sequenceSuffix(next + at)),
     })),
   ];
-  const apply = (body: TxnBody, time = 0): unknown =>
-    restored.apply(
-      { clientId: NO_SESSION, cxid: 0, zxid: restored.lastProcessedZxid, time, type: body.type },
-      body,
-      NO_CHANGE_SINK,
-    );
-  for (const { path } of saved) apply({ type: OpCode.delete, path });
-  for (const { time, ...body } of copies.slice(savedParent === NO_NODE ? 0 : 1)) apply(body, time);
-  // Without an administrator nobody could remove the rules, and a blocked client could not become one.
-  if (kept.length > 0 && hasAdministrator(current) && !hasAdministrator(restored)) {
-    const present = current.lookup(ROOT_PATH);
-    apply({
-      type: OpCode.setACL,
-      path: ROOT_PATH,
-      acl: current.acl(present),
-      version: current.aversion(present),
-    });
-  }
-  return { kept, added, omitted };
+  for (const { path } of saved) apply(restored, { type: OpCode.delete, path });
+  for (const { time, ...body } of copies.slice(savedParent === NO_NODE ? 0 : 1)) apply(restored, body, time);
+  return { kept, added, returned, omitted: removed.filter((each) => !returned.includes(each)) };
 }
 
-function hasAdministrator(tree: DataTree): boolean {
+function restrictsReads({ rule, stored }: RuleZnode): boolean {
+  return rule?.readers !== undefined && stored?.reportOnly !== true;
+}
+
+function keepAdministrators(current: DataTree, restored: DataTree): void {
+  if (!hasAdministrator(current)) return;
+  const root = current.lookup(ROOT_PATH);
+  apply(restored, {
+    type: OpCode.setACL,
+    path: ROOT_PATH,
+    acl: current.acl(root),
+    version: current.aversion(root),
+  });
+}
+
+function apply(tree: DataTree, body: TxnBody, time = 0): void {
+  const header = { clientId: NO_SESSION, cxid: 0, zxid: tree.lastProcessedZxid, time, type: body.type };
+  tree.apply(header, body, NO_CHANGE_SINK);
+}
+
+/** Whether the ACL of `/` names an administrator. */
+export function hasAdministrator(tree: DataTree): boolean {
   return ruleAuthoritiesOf(tree.acl(tree.lookup(ROOT_PATH))).exempt.length > 0;
 }
 

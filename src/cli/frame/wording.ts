@@ -39,3 +39,7 @@ export const MENAGERIE_WORDING: Wording = {
 export function menagerieError(error: unknown): CliError | undefined {
   return cliErrorOf(error, MENAGERIE_WORDING);
 }
+
+/** The next step for somebody whose server has an administrator that they cannot log in as. */
+export const WITHOUT_LOGIN: string =
+  'If you lack that login, as after restoring another ensemble\'s backup, see "Administrators and rules" in docs/reference/backups.md';

@@ -1,5 +1,6 @@
 import { join } from "node:path";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { backup } from "../../../src/admin/http/commands/backup.ts";
 import { addRule } from "../../../src/actions/rules.ts";
 import { CREATOR_ACL, connect, OPEN_ACL } from "../../../src/client/index.ts";
 import { sendFourLetterWord } from "../../../src/transport/dialling/four-letter-client.ts";
@@ -214,6 +215,27 @@ test("a restore keeps the present rules, and adds those of another ensemble's ba
   await run("rule add subtree /own block");
   expect(await run(`restore ${backups} --yes`)).toContain("add the backup's rule: subtree /old block");
   expect(await rules()).toEqual(["subtree /own", "subtree /old"]);
+});
+
+test("a removed read= rule returns with its subtree, and a leader that would drop it gets no restore", async () => {
+  await using server = await startWithDashboard();
+  const run = (line: string) => runMenagerie([...line.split(" "), "--server", server.address], { variables: AUTH });
+  const backups = join(temporaryDirectory("rules"), "backups");
+  await initAdmin(server.address);
+  for (const line of ["create /app", "rule add subtree /app read=sasl:app", `backup ${backups}`, "delete /app", "rule remove 0"])
+    expect(await run(line), line).toMatchObject({ code: 0 });
+
+  const { run: current } = backup;
+  const asOlderRelease = vi.spyOn(backup, "run").mockImplementation(async (request) => {
+    const response = await current(request);
+    const { "Restore-Returns-Rules": _, ...headers } = response.headers!;
+    return { ...response, headers };
+  });
+  expect((await run(`restore ${backups} --yes`)).err).toContain("would restore /app without its rule");
+  asOlderRelease.mockRestore();
+
+  expect((await run(`restore ${backups} --yes`)).out).toContain("bring back with its subtree");
+  await expect((await server.client()).get("/app")).rejects.toMatchObject({ code: "NOAUTH" });
 });
 
 test("a limited client is named in the top lists, and replaced limits in the settings", async () => {

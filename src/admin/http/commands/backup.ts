@@ -44,6 +44,7 @@ export const backup: AdminCommand = {
     const headers = {
       "Backup-Checkpoint": JSON.stringify(checkpoint),
       "Cache-Control": "no-store",
+      "Restore-Returns-Rules": "true",
       ...(restoreBytesMax !== undefined && { "Restore-Max-Bytes": String(restoreBytesMax) }),
     };
     return { fields: [], headers, ...(chunks && { file: { read: () => chunks } }) };

@@ -14,6 +14,7 @@ import type { Source } from "../../../backup/source.ts";
 import type { Zxid } from "../../../protocol/zxid.ts";
 import type { VersionDirectories } from "../../../storage/directory/data-directory.ts";
 import { commandUrl } from "../../frame/admin-access.ts";
+import { WITHOUT_LOGIN } from "../../frame/wording.ts";
 
 const JSON_BYTES_MAX = 1024 * 1024;
 const CHECK_TIMEOUT_MS = 30_000;
@@ -42,6 +43,8 @@ export class RemoteServer implements Source {
   readonly name: string;
   /** Its `admin.restore.maxBytes`, once data has been read from it. */
   restoreBytesMax: number | undefined;
+  /** Whether its restore brings a removed rule back with its subtree, once data has been read from it. */
+  returnsRules = false;
   readonly #url: URL;
   readonly #identity: AdminIdentity;
 
@@ -151,6 +154,7 @@ export class RemoteServer implements Source {
     const response = await this.#call(`backup?${query}`);
     const { statusCode, headers } = response;
     this.restoreBytesMax = Number(headers["restore-max-bytes"]) || undefined;
+    this.returnsRules = headers["restore-returns-rules"] === "true";
     const checkpoint = headers["backup-checkpoint"];
     if (statusCode === 200 && typeof checkpoint === "string")
       return { checkpoint: JSON.parse(checkpoint), response };
@@ -166,7 +170,7 @@ export class RemoteServer implements Source {
     const step = this.#identity.authorization?.startsWith("Basic ")
       ? "The user that you gave is not an administrator, or the password is wrong"
       : "Pass the administrator's USER:PASSWORD with --auth-file FILE, MENAGERIE_AUTH or --auth";
-    return `${step}. \`menagerie acl get /\` shows who is one`;
+    return `${step}. \`menagerie acl get /\` shows who is one. ${WITHOUT_LOGIN}`;
   }
 
   async #call(command: string, body?: Chunks): Promise<StreamedResponse> {

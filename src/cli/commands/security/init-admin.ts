@@ -8,12 +8,12 @@ import { serverOf } from "../../frame/connection.ts";
 import type { Invocation } from "../../frame/definition.ts";
 import type { SessionFlags } from "../../frame/flags.ts";
 import { promptNewPassword } from "../../frame/password-prompt.ts";
+import { WITHOUT_LOGIN } from "../../frame/wording.ts";
 import { withSession } from "../../session/with-session.ts";
 
 const CONNECT_TIMEOUT_MS = 30_000;
 
-const HAS_ADMINISTRATOR =
-  "There is an administrator already, and nothing was changed. To add a user, run `menagerie acl set / ACL` with the administrator's --auth-file.";
+const HAS_ADMINISTRATOR = `There is an administrator already, and nothing was changed. To add a user, run \`menagerie acl set / ACL\` with the administrator's --auth-file. ${WITHOUT_LOGIN}.`;
 
 /** `menagerie init-admin USER`. It ends with the `caveat` that its help has too. */
 export async function initAdminCommand(
