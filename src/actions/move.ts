@@ -9,9 +9,10 @@ import { type ImportPlan, planImport } from "./import/import-plan.ts";
 import { writeImport } from "./import/import-subtree.ts";
 import { isWithin } from "./inspect.ts";
 import { type Original, removeOriginal } from "./move-original.ts";
-import { lostPolicies, rejectExposure } from "./move-policies.ts";
+import { lostPolicies } from "./move-policies.ts";
 import { allEnded, asOneOperation, trackWrites } from "./operation.ts";
 import { ADVANCE_MAX } from "./sequence-counter.ts";
+import { originOf } from "./surroundings.ts";
 import { absence, type WidthLimit } from "./walk/paced-walk.ts";
 
 /** Smaller than other batches, because on Apache each original has a pin until it is deleted. */
@@ -49,6 +50,10 @@ export interface MoveOptions {
   /** How many originals are deleted at a time. */
   readonly batchSize?: number;
   readonly width?: WidthLimit;
+  /** The ACL of the copies, in place of those of the source. */
+  readonly acl?: readonly string[] | undefined;
+  /** Called after all checks, with the text to confirm if znodes would be open to more clients. It may throw. */
+  readonly confirm?: (widening: string | undefined) => void | Promise<void>;
 }
 
 /**
@@ -69,6 +74,8 @@ export async function moveSubtree(
     skipsEphemerals = false,
     batchSize = BATCH_SIZE,
     width,
+    acl,
+    confirm = rejectWidening,
   }: MoveOptions,
 ): Promise<MoveProgress> {
   await checkPaths(client, source, destination, keepsSource);
@@ -105,16 +112,23 @@ export async function moveSubtree(
     throw rejected(`${source} has ephemeral znodes, which belong to their sessions.`);
 
   const file = { root: source, znodes: read.map(({ znode }) => znode) };
+  let widening: string | undefined;
   const imported = await planImport(clientTarget(client), file, {
     root: destination,
     existing: "keep",
+    acl,
+    origin: await originOf(client, source, keepsSource ? "copy" : "move"),
+    // The question waits for the remaining checks.
+    confirmWidening(text) {
+      widening = text;
+    },
     signal,
   });
   // A move relies on every copy being its own.
   if (imported.counts.created !== read.length) throw exists(destination);
   const policies = keepsSource ? [] : await lostPolicies(client, source, destination);
   if (!keepsSource) await deleteSubtree(client, source, { signal, dryRun: true });
-  rejectExposure(policies);
+  await confirm(widening);
   const copies = read.map(({ znode, stat }) => ({
     path: absolutePath(source, znode.path),
     copy: absolutePath(destination, znode.path),
@@ -143,7 +157,7 @@ export async function moveSubtree(
         onBatch: () => update({}),
       });
     });
-  progress.warnings.push(...plan.warnings, ...policies.map(({ warning }) => warning));
+  progress.warnings.push(...plan.warnings, ...policies);
   return progress;
 }
 
@@ -234,6 +248,10 @@ async function checkPaths(
   const parent = parentOf(destination)!;
   if ((await client.getAcl(parent).catch(absence)) === "NONODE")
     throw rejected(`${parent} does not exist. Create it first.`, "NONODE");
+}
+
+function rejectWidening(widening: string | undefined): void {
+  if (widening !== undefined) throw rejected(`${widening}.`, "CONFLICT");
 }
 
 function exists(destination: string): ActionError {

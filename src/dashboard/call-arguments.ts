@@ -116,6 +116,8 @@ export const ARGUMENTS = {
     destination: path,
     mode: oneOf("copy", "move").required(),
     run: oneOf("preview", "write").required(),
+    acl,
+    widening: string,
   }),
   restoreChoices: strictOptions({ path }),
   restorePlan: strictOptions({
@@ -124,6 +126,7 @@ export const ARGUMENTS = {
     scope: oneOf("znode", "subtree").required(),
     from: searchText(string),
     zxid: searchText(string),
+    keepAcls: boolean,
   }),
   restore: strictOptions({
     ...picked,
@@ -133,6 +136,7 @@ export const ARGUMENTS = {
     to: searchText(string).required(),
     zxid: searchText(string),
     fingerprint: string.required(),
+    keepAcls: boolean,
     widenAcls: boolean,
   }),
   transferLeadership: strictOptions({ serverId: integer({ from: 0 }).required() }),

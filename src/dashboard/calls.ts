@@ -197,6 +197,8 @@ export const CALLS: { readonly [Name in keyof Responses]: (call: PageCall) => Pr
   },
   importInspect: async ({ client, validate }) =>
     clientTarget(await client()).inspect(validate(ARGUMENTS.importWrites).znodes),
+  importSurroundings: async ({ client, validate }) =>
+    clientTarget(await client()).surroundings(validate(ARGUMENTS.path).path),
   importTrial: async ({ client, validate }) =>
     clientTarget(await client()).trial(validate(ARGUMENTS.importWrites).znodes),
   importBegin: async ({ client, validate }) => beginImport(await client(), validate(ARGUMENTS.path).path),

@@ -86,7 +86,10 @@ export interface StepLine extends BeforeAndAfter {
   readonly type: "step";
   readonly op: "create" | "delete" | "setData" | "setACL";
   /** For a create below an existing znode: the parent whose ACL was found to protect the name. */
-  readonly parent?: Pick<HistoricalStatJson, "czxid" | "aversion">;
+  readonly parent?: Pick<HistoricalStatJson, "czxid" | "aversion"> & {
+    /** Whether that ACL is the one that the parent had in the restored state. Servers before 0.12.0 do not tell. */
+    readonly hasSameAcl?: boolean;
+  };
 }
 
 /** The sequence counter that a znode had before it was deleted, for an undo. */

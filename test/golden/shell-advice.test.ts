@@ -80,7 +80,7 @@ describe("a line that fails", () => {
     ["ls .", "ls /"],
     ["localhost:2181", "connect localhost:2181"],
     ["import /a package.json", "import package.json /a"],
-    ["import /none/a.json", "import file [path] [-f|-k] [-n]"],
+    ["import /none/a.json", "import file [path] [-f|-k] [-n] [--acl acl] [--widen-acls]"],
     ["diff package.json /a", "diff /a package.json"],
     ["help creat", "help create"],
     ["help foobar", "help"],

@@ -1,4 +1,5 @@
 import { useSignal } from "@preact/signals";
+import { useEffect } from "preact/hooks";
 import { VERSIONS_NOTE } from "../../../src/actions/versions-note.ts";
 import type { CopyProgress } from "../../../src/dashboard/shared/api.ts";
 import { Field } from "../../components/controls.tsx";
@@ -10,6 +11,7 @@ import { openZnode, route } from "../../state/route.ts";
 import { count, plural } from "../../values/format.ts";
 import { validatePath } from "../../values/paths.ts";
 import { Omissions } from "./omissions.tsx";
+import { OtherAclField, useOtherAcl, Widening } from "./widening.tsx";
 import type { ZnodeDialogProps } from "./znode-dialog.ts";
 
 /** Copies a subtree to a new path. */
@@ -28,6 +30,13 @@ function CopyOrMove({ path, znode: { stat }, verb, onClose }: ZnodeDialogProps &
   const step = useSignal<"choose" | "previewed" | "writing" | "done">("choose");
   const isRunning = useSignal(false);
   const progress = useSignal<CopyProgress | undefined>(undefined);
+  const otherAcl = useOtherAcl();
+  const widensAcls = useSignal(false);
+  const reset = (): void => {
+    [step.value, progress.value, widensAcls.value] = ["choose", undefined, false];
+  };
+  // Adding or removing an entry is no input event.
+  useEffect(reset, [otherAcl.rows.value]);
   const run = async (stop: AbortSignal) => {
     const issue = validatePath(destination.value);
     if (issue !== undefined) throw new Error(`The new path is invalid: ${issue}.`);
@@ -40,6 +49,8 @@ function CopyOrMove({ path, znode: { stat }, verb, onClose }: ZnodeDialogProps &
       destination: destination.value,
       mode: verb.toLowerCase(),
       run: isPreview ? "preview" : "write",
+      acl: otherAcl.entries(),
+      widening: widensAcls.value ? progress.value?.widening : undefined,
     };
     if (isPreview) for await (const each of stream("copy", request, stop)) progress.value = each;
     else {
@@ -50,8 +61,9 @@ function CopyOrMove({ path, znode: { stat }, verb, onClose }: ZnodeDialogProps &
         describe: () => interruptionText(request, progress.value!, total),
       });
     }
-    // A preview of a path that has been edited since does not count.
-    if (request.destination !== destination.value) return "stay";
+    // A preview of a form that has been edited since does not count.
+    if (request.destination !== destination.value || `${request.acl}` !== `${otherAcl.entries()}`)
+      return "stay";
     step.value = isPreview ? "previewed" : "done";
     return isPreview || progress.value!.kept > 0 || progress.value!.warnings.length > 0 ? "stay" : "close";
   };
@@ -72,13 +84,19 @@ function CopyOrMove({ path, znode: { stat }, verb, onClose }: ZnodeDialogProps &
     kept = 0,
     examples = [],
     warnings = [],
+    widening,
   } = progress.value ?? {};
+  const isAsking = step.value === "previewed" && widening !== undefined;
   return (
     <Dialog
       title={isMove ? "Move or rename" : "Copy"}
       path={path}
       action={{ choose: "Preview", previewed: verb, writing: verb, done: undefined }[step.value]}
-      isDisabled={destination.value === path || (step.value === "writing" && !isRunning.value)}
+      isDisabled={
+        destination.value === path ||
+        (step.value === "writing" && !isRunning.value) ||
+        (isAsking && !widensAcls.value)
+      }
       isDangerous={isMove && step.value !== "choose"}
       isOperation={step.value === "writing"}
       hasDraft={false}
@@ -86,10 +104,12 @@ function CopyOrMove({ path, znode: { stat }, verb, onClose }: ZnodeDialogProps &
       onClose={close}
     >
       <fieldset
+        class="stack"
         disabled={step.value === "done" || (step.value === "writing" && isRunning.value)}
-        onInput={() => ([step.value, progress.value] = ["choose", undefined])}
+        onInput={reset}
       >
         <Field label="New path" text={destination} />
+        {!isMove && <OtherAclField acl={otherAcl} />}
       </fieldset>
       <p class="hint">
         Copies the subtree with its data and ACLs
@@ -113,6 +133,7 @@ function CopyOrMove({ path, znode: { stat }, verb, onClose }: ZnodeDialogProps &
       {warnings.map((text) => (
         <Notice key={text} tone="warn">{`${text}.`}</Notice>
       ))}
+      {isAsking && <Widening text={widening} isConfirmed={widensAcls} />}
       {kept > 0 && (
         <Notice tone="warn">{`Copied, but not deleted from the old path: ${plural(kept, "znode")}.`}</Notice>
       )}

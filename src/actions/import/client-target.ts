@@ -19,6 +19,7 @@ import type { ExportedZnode } from "../export/export-format.ts";
 import { allEnded } from "../operation.ts";
 import { trial } from "../permissions.ts";
 import { raiseCounters } from "../sequence-counter.ts";
+import { surroundingsOf } from "../surroundings.ts";
 import { absence } from "../walk/paced-walk.ts";
 import { aclFromEntries, aclToEntries, dataOf, isParent, isSameData } from "../znode-values.ts";
 import type { Existing, ImportTarget, ImportWrite, Presence } from "./import-target.ts";
@@ -40,6 +41,7 @@ export function clientTarget(client: Client, onWritten?: () => void): ImportTarg
   return {
     limits: LIMITS,
     inspect: (znodes) => inspect(client, znodes),
+    surroundings: (path) => surroundingsOf(client, path),
     probe: (znodes) =>
       Promise.all(znodes.map(({ path }) => client.exists(path).then(presenceOf, unavailable))),
     trial: async (writes) => trial(client, withRoomForTrial(writes.map(decode)).map(operationOf)),

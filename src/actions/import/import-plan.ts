@@ -13,8 +13,9 @@ import {
   type SubtreeExport,
   sortedByPath,
 } from "../export/export-format.ts";
-import { excessAccess } from "./import-access.ts";
+import { tooOpenFor } from "./import-access.ts";
 import { countersFor } from "./import-counters.ts";
+import { importExposure, type Origin, type Transfer } from "./import-exposure.ts";
 import { type Growth, quotaExcess } from "./import-quotas.ts";
 import { type Existing, type ImportTarget, type ImportWrite, limitsOf } from "./import-target.ts";
 import { charsOf, tryWrites } from "./import-trial.ts";
@@ -27,9 +28,11 @@ export interface ImportOptions {
   readonly root: string;
   /** What happens to existing znodes that differ from the source. Their ACLs never change. */
   readonly existing: "reject" | "keep" | "overwrite";
-  /** For new znodes that have no ACL in the source. "inherited" is the ACL of the parent, if that is imported too. */
-  readonly defaultAcl?: readonly string[] | "inherited" | undefined;
-  /** What an `auth` entry of `defaultAcl` stands for, as `scheme:id`. */
+  /** The ACL of the new znodes, in place of those in the source. */
+  readonly acl?: readonly string[] | undefined;
+  /** Gives a new znode without any other ACL that of its parent, if the parent is imported too. */
+  readonly defaultAcl?: "inherited" | undefined;
+  /** What an `auth` entry of `acl` stands for, as `scheme:id`. */
   readonly identities?: readonly string[] | undefined;
   /** Whether the import fails if a znode is missing in the end. Otherwise, it may be a job that was consumed. */
   readonly requiresAll?: boolean | undefined;
@@ -39,6 +42,12 @@ export interface ImportOptions {
   readonly acceptsData?: ((path: string, found: Exclude<Existing, string>) => boolean) | undefined;
   /** A dry run lists the finished jobs that the import would reject. */
   readonly dryRun?: boolean | undefined;
+  /** For a copy or a move. A file records no rules, so those of the target at the file's root stand in. */
+  readonly origin?: Origin | undefined;
+  /** Reads the ACLs of the znodes that the import deletes. */
+  readonly prunedAcls?: (() => Promise<ReadonlyMap<string, readonly string[]>>) | undefined;
+  /** Called if znodes would be open to more clients. It throws unless the user agrees. By default, nobody does. */
+  readonly confirmWidening?: ((widening: string) => void | Promise<void>) | undefined;
   readonly signal: AbortSignal;
 }
 
@@ -69,18 +78,9 @@ export interface ImportPlan extends Pick<ImportOptions, "acceptsData" | "require
 export async function planImport(
   target: ImportTarget,
   file: SubtreeExport,
-  {
-    root,
-    existing,
-    defaultAcl,
-    identities,
-    requiresAll,
-    acceptsData,
-    raisesOnlyWithWrites,
-    dryRun,
-    signal,
-  }: ImportOptions,
+  options: ImportOptions,
 ): Promise<ImportPlan> {
+  const { root, existing, acl: chosenAcl, defaultAcl, requiresAll, acceptsData, dryRun, signal } = options;
   const fault = validatePath(root);
   if (fault !== undefined) throw new ImportError(`"${root}" is not a valid target: ${fault}`);
   if (isTooDeep(root))
@@ -91,14 +91,12 @@ export async function planImport(
     throw new ImportError(
       `the export lacks subtrees that its user could not read (${file.unreadable}). Export as a user who may read them, or remove "unreadable" from the file to import the rest`,
     );
-  if (typeof defaultAcl === "object" && file.znodes.every(({ acl }) => acl !== undefined))
-    throw new ImportError(
-      "the specified ACL would apply to nothing, because each znode of the source has its own. Change the ACLs in the source",
-    );
   const writes: ImportWrite[] = [];
   const usedNumbers = new Map<string | undefined, number | undefined>();
+  const storedAcls = new Map<string, readonly string[]>();
   for await (const [ancestor, found] of inspect(target, ancestorsOf(root), signal)) {
     if (found === "missing") writes.push(ancestor);
+    else storedAcls.set(ancestor.path, found === "unreadable" ? [] : found.acl);
     if (typeof found === "object") usedNumbers.set(ancestor.path, found.usedNumbers);
   }
 
@@ -107,8 +105,6 @@ export async function planImport(
   const ephemerals: string[] = [];
   const expected: string[] = [];
   const oldLengths = new Map<string, number>();
-  const tooOpen = new Set<string>();
-  const exposing = new Set<string>();
   const znodes = sortedByPath(file.znodes).map(({ path, data, dataBase64, acl, mode, ttlMs }) => ({
     path: absolutePath(root, path),
     data,
@@ -118,21 +114,18 @@ export async function planImport(
   }));
   const kept: string[] = [];
   const acls = new Map<string | undefined, ExportedZnode["acl"]>();
-  const withDefaultAcl = znodes.filter(({ acl }) => acl === undefined);
+  const sourceAcls = new Map(znodes.map(({ path, acl }) => [path, acl]));
   const compared = new Map<string, ExportedZnode>();
-  const storedAcls = new Map<string, readonly string[]>();
   const unchanged: { path: string; version: number }[] = [];
   for await (const [znode, found] of inspect(target, znodes, signal)) {
     if (typeof found === "object") storedAcls.set(znode.path, found.acl);
     if (typeof found === "object" && found.usedNumbers) usedNumbers.set(znode.path, found.usedNumbers);
-    if (found === "missing")
-      znode.acl ??=
-        defaultAcl === "inherited" ? inherited(znode.path, acls.get(parentOf(znode.path))) : defaultAcl;
+    if (chosenAcl !== undefined) znode.acl = found === "missing" ? chosenAcl : undefined;
+    else if (found === "missing" && defaultAcl === "inherited")
+      znode.acl ??= inherited(znode.path, acls.get(parentOf(znode.path)));
     if (defaultAcl === "inherited") acls.set(znode.path, typeof found === "object" ? found.acl : znode.acl);
     const isAccepted = typeof found === "object" && acceptsData?.(znode.path, found);
     const { outcome, write } = decide(znode, isAccepted ? { ...found, hasSameData: true } : found, existing);
-    if (outcome === "updated" && typeof found === "object" && typeof defaultAcl === "object")
-      rejectPublicValue(znode, found.acl, defaultAcl);
     counts[outcome]++;
     if (outcome === "kept") kept.push(znode.path);
     (typeof found === "object" && found.isEphemeral ? ephemerals : expected).push(znode.path);
@@ -144,11 +137,8 @@ export async function planImport(
     if (write !== undefined) writes.push(write);
     if (outcome === "updated" && typeof found === "object") oldLengths.set(znode.path, found.dataLength);
     if (typeof found === "object" && differs(found.acl, znode.acl)) otherAcls.push(znode.path);
-    if (typeof found === "object" && znode.path !== "/" && exposesChildren(found.acl, znode.acl))
-      tooOpen.add(znode.path);
-    if (outcome === "created" && tooOpen.has(parentOf(znode.path)!)) exposing.add(parentOf(znode.path)!);
   }
-  if (existing === "reject") rejectMixture({ kept, ephemerals, exposing: [...exposing] });
+  if (existing === "reject") rejectMixture({ kept, ephemerals });
   await tryWrites(target, writes, signal);
   const growths = levelsOf(writes)
     .flat()
@@ -157,21 +147,12 @@ export async function planImport(
   if (excess !== undefined)
     throw new ImportError(`${excess}. Raise or delete the quota, or make room`, "QUOTAEXCEEDED");
   const warnings = otherAcls.length === 0 ? [] : [otherAclWarning(otherAcls)];
-  if (defaultAcl !== undefined) {
-    for await (const [{ path }, found] of inspect(target, otherParents(writes, storedAcls), signal))
-      if (found !== "missing") storedAcls.set(path, found === "unreadable" ? [] : found.acl);
-    const { tooOpen, exposed } = excessAccess(withDefaultAcl, storedAcls, defaultAcl, identities);
+  if (chosenAcl !== undefined) {
+    const imported = [...storedAcls].filter(([path]) => sourceAcls.has(path));
+    const tooOpen = tooOpenFor(chosenAcl, imported, options.identities);
     const keepsAcl = `Existing znodes keep their ACL, which allows more than the specified ACL for ${listed(tooOpen)}. Restrict them with: menagerie acl set`;
     if (tooOpen.length > 0 && existing !== "keep") throw new ImportError(keepsAcl, "CONFLICT");
     if (tooOpen.length > 0) warnings.push(keepsAcl);
-    const opens = `The ACL for the new ${listed(exposed)} lets more users read than the ACL of the parent.`;
-    if (exposed.length > 0 && defaultAcl === "inherited")
-      throw new ImportError(
-        `${opens} Pass the parent's ACL as --acl, or publish the data with --acl world:anyone:cdrwa`,
-        "CONFLICT",
-      );
-    if (exposed.length > 0)
-      warnings.push(`${opens} Unless that is intended, restrict it with: menagerie acl set`);
   }
   // A copy or a move to a new path restores nothing.
   const isRestore = root === file.root || counts.created < znodes.length;
@@ -192,13 +173,11 @@ export async function planImport(
     warnings.push(
       `Ephemeral znodes are left alone, and will vanish with their sessions: ${listed(ephemerals)}. Import again after that`,
     );
-  if (exposing.size > 0)
-    warnings.push(
-      `The ACL of ${listed([...exposing])} lets more users list or delete the imported children than the ACL in the file. Restrict it with setAcl, or import to a new path`,
-    );
+  if (writes.length > 0)
+    await checkExposure(target, { sourceRoot: file.root, writes, sourceAcls, storedAcls }, options);
   const checks = { expected, compared, unchanged, acceptsData, requiresAll };
   const plan = { counts, warnings, writes, kept, oldLengths, ...checks };
-  if (raisesOnlyWithWrites && writes.length === 0) return { ...plan, raises: [] };
+  if (options.raisesOnlyWithWrites && writes.length === 0) return { ...plan, raises: [] };
   const recorded = new Map<string, number>();
   const parents = new Set(znodes.map(({ path }) => parentOf(path)));
   for (const { path: relative, counter, mode } of file.znodes) {
@@ -221,39 +200,49 @@ export async function planImport(
 /** Existing znodes would make the result differ from the source, and the caller has not said which side wins. */
 export class MixtureError extends ImportError {}
 
-function rejectMixture({
-  kept,
-  ephemerals,
-  exposing,
-}: Record<"kept" | "ephemerals" | "exposing", readonly string[]>): void {
+function rejectMixture({ kept, ephemerals }: Record<"kept" | "ephemerals", readonly string[]>): void {
   for (const [paths, difference] of [
     [kept, "other data"],
     [ephemerals, "an ephemeral znode"],
-    [exposing, "a more open ACL"],
   ] as const)
     if (paths.length > 0)
       throw new MixtureError(`the destination has ${difference} at ${listed(paths)}`, "NODEEXISTS");
 }
 
-/** The existing parents of new znodes that are not `known`. The ACL of `/` names administrators, so it does not count. */
-function otherParents(writes: readonly ImportWrite[], known: ReadonlyMap<string, unknown>): ExportedZnode[] {
+/** Reads what {@link importExposure} still lacks, and has the user confirm what it finds. */
+async function checkExposure(
+  target: ImportTarget,
+  known: Pick<Transfer, "sourceRoot" | "writes" | "sourceAcls"> & {
+    storedAcls: Map<string, readonly string[]>;
+  },
+  { root, acl, origin, prunedAcls, confirmWidening, signal }: ImportOptions,
+): Promise<void> {
+  const { sourceRoot, writes, storedAcls } = known;
   const created = new Set(writes.flatMap(({ path, version }) => (version === undefined ? path : [])));
-  return [...new Set([...created].map((path) => parentOf(path) ?? "/"))]
-    .filter((path) => path !== "/" && !created.has(path) && !known.has(path))
+  // Data that is overwritten in place stays under the same rules.
+  const needsRules = created.size > 0 || origin !== undefined || sourceRoot !== root;
+  const [surroundings, atSource, pruned] = await Promise.all([
+    needsRules ? target.surroundings(root) : { rules: [], hasChroot: false },
+    origin ?? (sourceRoot === root ? undefined : target.surroundings(sourceRoot)),
+    created.size > 0 ? prunedAcls?.() : undefined,
+  ]);
+  // These are the parents that a file only implies, and the root below a chroot.
+  const unread = [...new Set([...created].map((path) => parentOf(path)!))]
+    .filter((path) => !created.has(path) && !storedAcls.has(path) && (path !== "/" || surroundings.hasChroot))
     .map((path) => ({ path, data: null }));
-}
-
-/** An existing znode keeps its ACL, so a default ACL would not protect its new value. */
-function rejectPublicValue(
-  { path, acl, data, dataBase64 }: ExportedZnode,
-  stored: readonly string[],
-  defaultAcl: readonly string[],
-): void {
-  const world = stored.filter((entry) => entry.startsWith("world:"));
-  if (acl === undefined && (data || dataBase64) && grantsMore(world, defaultAcl, "r"))
-    throw new ImportError(
-      `${path} exists with an ACL that lets more users read it than the specified ACL. Change one of the two before you overwrite its data`,
-    );
+  for await (const [{ path }, found] of inspect(target, unread, signal))
+    if (typeof found === "object") storedAcls.set(path, found.acl);
+  const widening = importExposure({
+    ...known,
+    root,
+    surroundings,
+    origin: origin ?? { route: "copy", rules: (atSource ?? surroundings).rules },
+    prunedAcls: pruned ?? new Map(),
+    hasChosenAcl: acl !== undefined,
+  });
+  if (widening === undefined) return;
+  if (confirmWidening === undefined) throw new ImportError(widening, "CONFLICT");
+  await confirmWidening(widening);
 }
 
 function inherited(path: string, parentAcl: ExportedZnode["acl"]): ExportedZnode["acl"] {
@@ -286,10 +275,6 @@ export function decide(
     throw new ImportError(
       `${path} is ephemeral, so its data would vanish with its session. Stop that client, or remove the znode from the file`,
       "CONFLICT",
-    );
-  if (acl !== undefined && !isCreatorAcl(acl) && grantsMore(found.acl, acl, "r"))
-    throw new ImportError(
-      `${path} exists with an ACL that lets more users read it than the ACL in the file. Change one of the two before you overwrite its data`,
     );
   return { outcome: "updated", write: { ...znode, version: found.version } };
 }
@@ -409,13 +394,6 @@ function ancestorsOf(root: string): ExportedZnode[] {
 /** An `auth` entry stands for whoever imports the file, so it cannot be compared with a stored ACL. */
 export function isCreatorAcl(acl: readonly string[]): boolean {
   return acl.some((entry) => entry.startsWith("auth:"));
-}
-
-/** CREATE and WRITE give no access to imported children, and the import itself needs CREATE. */
-function exposesChildren(stored: readonly string[], wanted: readonly string[] | undefined): boolean {
-  if (wanted === undefined) return false;
-  const comparable = isCreatorAcl(wanted) ? stored.filter((entry) => entry.startsWith("world:")) : stored;
-  return grantsMore(comparable, wanted, "rda");
 }
 
 function differs(stored: readonly string[], wanted: readonly string[] | undefined): boolean {

@@ -13,6 +13,7 @@ import {
 import { ImportError, type SubtreeExport } from "../export/export-format.ts";
 import { inspect } from "../inspect.ts";
 import { type ActionOptions, asOneOperation, trackWrites } from "../operation.ts";
+import { aclsOf } from "../surroundings.ts";
 import { absence } from "../walk/paced-walk.ts";
 import { fitsOneMulti, writeAtomically } from "./atomic-import.ts";
 import { clientTarget } from "./client-target.ts";
@@ -25,10 +26,11 @@ import {
   planImport,
   verifyImport,
 } from "./import-plan.ts";
-import { lostRestrictions } from "./lost-restrictions.ts";
 import { markAsFiles, planPruning, verifyPruned } from "./prune-plan.ts";
 
-export interface ImportSubtreeOptions extends ActionOptions, Omit<ImportOptions, "signal"> {
+export interface ImportSubtreeOptions
+  extends ActionOptions,
+    Omit<ImportOptions, "signal" | "identities" | "prunedAcls"> {
   /** Only checks and counts. */
   readonly dryRun: boolean;
   /** Also deletes the znodes below the root that the source lacks. */
@@ -76,11 +78,16 @@ export async function importSubtree(
   await client.sync("/");
   const pruning = prunes ? await planPruning(client, exported, root, signal) : undefined;
   const target = clientTarget(client);
-  const identities = await identitiesFor(client, options.defaultAcl);
+  const deletions = pruning?.levels.flat() ?? [];
   const plan = await planImport(target, exported, {
     ...options,
     requiresAll: options.requiresAll || prunes,
-    identities,
+    identities: await identitiesFor(client, options.acl),
+    prunedAcls: () =>
+      aclsOf(
+        client,
+        deletions.map(({ path }) => path),
+      ),
   });
   const raised = await raisedCounters(client, plan);
   if (raised.length > 0)
@@ -92,19 +99,6 @@ export async function importSubtree(
     );
   if (pruning !== undefined && pruning.kept.ephemeral > 0)
     onWarning(`Pruning keeps ${counted(pruning.kept.ephemeral, "ephemeral znode")}, with all ancestors`);
-  const deletions = pruning?.levels.flat() ?? [];
-  const replacement = {
-    root,
-    identities,
-    deleted: deletions.map(({ path }) => path),
-    created: plan.writes.filter(({ version }) => version === undefined),
-  };
-  const lost = await lostRestrictions(client, replacement);
-  if (lost.length > 0)
-    throw new ImportError(
-      `a secret could become public. ${lost.join(". ")}. If the new znodes may be this open, import without --prune first`,
-      "CONFLICT",
-    );
   const changes = plan.writes.length + deletions.length;
   const isAtomic = prefersAtomic && (changes <= 1 || (await fitsOneMulti(client, plan.writes, deletions)));
   const { unchanged = [] } = plan;
@@ -156,11 +150,8 @@ function asRace(error: unknown): unknown {
 }
 
 /** What the `auth` entries of an ACL stand for, with masked hashes. Undefined on servers before 3.7, which do not tell. */
-async function identitiesFor(
-  client: Client,
-  acl: ImportOptions["defaultAcl"],
-): Promise<string[] | undefined> {
-  if (typeof acl !== "object" || !isCreatorAcl(acl)) return [];
+async function identitiesFor(client: Client, acl: ImportOptions["acl"]): Promise<string[] | undefined> {
+  if (acl === undefined || !isCreatorAcl(acl)) return [];
   return (await client.whoAmI().catch(() => undefined))
     ?.filter(({ scheme }) => scheme !== "ip")
     .map(({ scheme, user }) => (scheme === "digest" ? `digest:${user}:x` : `${scheme}:${user}`));

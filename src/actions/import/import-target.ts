@@ -1,4 +1,5 @@
 import type { ExportedZnode } from "../export/export-format.ts";
+import type { Surroundings } from "../exposure.ts";
 
 /** A write of an import, with an absolute path: a create, or with `version` an overwrite of that version's data. */
 export interface ImportWrite extends ExportedZnode {
@@ -48,6 +49,7 @@ export function limitsOf({ limits }: ImportTarget): TargetLimits {
 export interface ImportTarget {
   readonly limits?: TargetLimits;
   inspect(znodes: readonly ExportedZnode[]): Promise<readonly Existing[]>;
+  surroundings(path: string): Promise<Surroundings>;
   /** Like `inspect`, but cheaper, because it reads no data. */
   probe?(znodes: readonly ExportedZnode[]): Promise<readonly Presence[]>;
   /** Has the server check the writes, in order, without applying them. Resolves with null if it accepts all. */

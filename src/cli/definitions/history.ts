@@ -123,9 +123,10 @@ const undo = historyCommand("undo", {
       description: "with --from: only restore the znodes that this session has deleted",
     },
     { syntax: "--partial", description: "skip znodes that have a conflict, and revert the rest" },
+    { syntax: "--keep-acls", description: "keep the present ACL of a znode whose old one allows more" },
     {
       syntax: "--widen-acls",
-      description: "confirm old ACLs that give more clients access than have it there now; --yes does not",
+      description: "confirm that znodes become open to more clients; --yes does not",
     },
     DRY_RUN_FLAG,
     YES_FLAG,

@@ -174,7 +174,7 @@ export const COMMANDS: readonly CommandRow[] = [
   },
   ours(
     "import",
-    "file [path] [-f|-k] [-n]",
+    "file [path] [-f|-k] [-n] [--acl acl] [--widen-acls]",
     "import an export; versions start again at 0; `-f` overwrites existing data, and `-n` only validates",
     subtrees("importTree"),
   ),

@@ -11,6 +11,7 @@ import { counted } from "../../base/text.ts";
 import { CliError, CliExit } from "../frame/cli-error.ts";
 import { withProgressBar } from "../print/progress-bar.ts";
 import type { ViewContext } from "./view-context.ts";
+import { confirmWidening, type WideningConsent } from "./widening.ts";
 
 const PREVIEWED_PATHS_MAX = 20;
 
@@ -19,7 +20,9 @@ export interface ImportRequest
     ImportSubtreeOptions,
     | "prunes"
     | "prefersAtomic"
+    | "acl"
     | "defaultAcl"
+    | "origin"
     | "acceptsData"
     | "raisesOnlyWithWrites"
     | "requiresAll"
@@ -28,6 +31,7 @@ export interface ImportRequest
     | "onApplied"
   > {
   readonly root: string;
+  readonly consent?: WideningConsent;
   /** What the caller has found in the source. */
   readonly sourceWarnings?: readonly string[];
   /** How many znodes of the source were left out, because they are ephemeral. */
@@ -51,6 +55,7 @@ export async function runImport(
     dryRun = false,
     sourceWarnings = [],
     ephemerals = 0,
+    consent,
     ...settings
   }: ImportRequest,
   { client, signal, isJson, out, err }: ViewContext,
@@ -70,7 +75,15 @@ export async function runImport(
   // A dry run lists the differences that the import would reject.
   const existing = overwrite ? "overwrite" : keepExisting || dryRun ? "keep" : "reject";
   const choice = `Add ${flags.overwrite} to replace the data of existing znodes, or ${flags.keepExisting} to leave them as they are`;
-  const options = { root, existing, dryRun, signal, onWarning } as const;
+  const safeAnswer = [
+    "Restrict the destination first, or choose the ACL of new znodes with --acl",
+    ...(settings.prunes ? ["If a file was renamed, rename its znode with menagerie move first"] : []),
+  ].join(". ");
+  const onWidening = async (widening: string): Promise<void> => {
+    await confirmWidening(widening, { ...consent, dryRun }, `Nothing was ${done.toLowerCase()}`, safeAnswer);
+    onWarning(widening);
+  };
+  const options = { root, existing, dryRun, signal, onWarning, confirmWidening: onWidening } as const;
   const counts = await withProgressBar(verb, isJson, (onProgress) =>
     importSubtree(client, exported, { ...settings, ...options, onProgress, onUnpruned }),
   ).catch((error: unknown) => {

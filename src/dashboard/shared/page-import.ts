@@ -11,6 +11,7 @@ type Call = <Name extends keyof Responses>(name: Name, body: object) => Promise<
 export function pageTarget(call: Call): ImportTarget {
   return {
     inspect: (znodes) => call("importInspect", { znodes }),
+    surroundings: (path) => call("importSurroundings", { path }),
     trial: (znodes) => call("importTrial", { znodes }),
     write: (znodes) => call("importWrite", { znodes }),
   };

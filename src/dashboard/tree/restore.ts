@@ -4,9 +4,9 @@ import { createHash } from "node:crypto";
 import { notesAboutJobs } from "../../actions/undo/job-notes.ts";
 import { chosenPlan, type UndoChoice } from "../../actions/undo/session-deletion.ts";
 import { applyUndo, dryRunUndo, planUndo, type UndoPlan, UndoStoppedError } from "../../actions/undo/undo.ts";
+import { keepingAcls, undoExposure } from "../../actions/undo/undo-exposure.ts";
 import type { Raise } from "../../actions/undo/undo-schedule.ts";
 import { StalePlanError } from "../../actions/undo/undo-writer.ts";
-import { widenedZnodes, wideningText } from "../../actions/undo/widened-znodes.ts";
 import { sendHistoryQuery } from "../../client/feed/send-history-query.ts";
 import type { Client } from "../../client/index.ts";
 import { HistoryError, type HistoryLine, type StepLine } from "../../protocol/history.ts";
@@ -23,6 +23,8 @@ const COMPARED_BYTES = 128 * 1024;
 interface Target extends Picks {
   readonly path: string;
   readonly scope: "znode" | "subtree";
+  /** Keeps the present ACL of a znode whose old one allows more. */
+  readonly keepAcls?: boolean | undefined;
 }
 
 /** What a plan reverts: the operation of one txn, or all changes in a range. */
@@ -125,7 +127,7 @@ async function planWhole(
   const path = part.plan.operationPath;
   if (path === undefined) return part;
   try {
-    const whole = await planRestore(client, { path, scope: "subtree" }, reverted);
+    const whole = await planRestore(client, { ...target, path, scope: "subtree" }, reverted);
     const note = `The operation has also changed znodes outside ${target.path}, and the plan includes them`;
     return { ...whole, preview: { ...whole.preview, notes: [note, ...whole.preview.notes] } };
   } catch (error) {
@@ -137,7 +139,7 @@ async function planWhole(
 
 async function planRestore(
   client: Client,
-  { path, scope }: Target,
+  { path, scope, keepAcls }: Target,
   reverted: Reverted,
   choice: UndoChoice = { notes: [] },
 ): Promise<Planned> {
@@ -168,7 +170,7 @@ async function planRestore(
     if (size > LIMITS.subtreeZnodesMax || bytes > LIMITS.subtreeBytesMax)
       throw tooLarge(path, "menagerie undo");
   };
-  const plan = await planUndo(client, lines, onLine, "zxid" in reverted);
+  const plan = await planUndo(client, keepAcls ? keepingAcls(lines) : lines, onLine, "zxid" in reverted);
   const deletes = plan.steps.filter(({ op }) => op === "delete");
   const others = plan.steps.filter(({ op }) => op !== "delete");
   // Deletes come first, but leave room for the other half of a move.
@@ -177,10 +179,9 @@ async function planRestore(
     .map((step) =>
       scope === "znode" && bytesOf(step) <= COMPARED_BYTES ? step : { op: step.op, path: step.path },
     );
-  const widened = await widenedZnodes(client, plan.steps);
-  // A confirmation holds only for the znodes that the preview has named.
-  hash.update(JSON.stringify(widened));
-  const widening = widened.length > 0 ? wideningText(widened) : undefined;
+  const widening = await undoExposure(client, plan.steps);
+  // A confirmation holds only for what the preview has said.
+  hash.update(widening ?? "");
   const range = { from: plan.range!.from, fromTime: plan.range!.fromTime ?? null, to: plan.range!.to };
   const summary = { counts: { ...plan.counts, counter: plan.counters.size }, steps, omissions, notes };
   return {

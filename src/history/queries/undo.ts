@@ -204,7 +204,11 @@ class UndoPlan {
       return step;
     return {
       ...step,
-      parent: { czxid: zxidText(parent.now.stat.czxid), aversion: parent.now.stat.aversion },
+      parent: {
+        czxid: zxidText(parent.now.stat.czxid),
+        aversion: parent.now.stat.aversion,
+        hasSameAcl: hasSameAcl(parent.was!, parent.now),
+      },
     };
   }
 

@@ -1,6 +1,7 @@
 import type { Browser } from "playwright-core";
 import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
 import { type Client, digestAcl, formatAcl, op, parseAcl } from "../../../src/client/index.ts";
+import { zxidText } from "../../../src/protocol/zxid.ts";
 import { launchChromium, Tab } from "../../support/dashboard/browser.ts";
 import { DashboardFixture } from "../../support/dashboard/dashboard-fixture.ts";
 import { HTML } from "../../support/dashboard/sample-tree.ts";
@@ -206,13 +207,70 @@ test("a restore that opens a znode needs a confirmation of its own", async () =>
   await zk.setAcl("/vault", parseAcl("world:anyone:cdra"));
   await tab.go("tree/vault/old");
   await tab.press("Restore deleted znode");
-  await tab.see("The old ACL of /vault/old gives access");
+  await tab.see("/vault/old would be open to more clients than the ancestor /vault");
   const dialog = tab.page.getByRole("dialog");
   expect(await dialog.getByRole("button", { name: "Restore", exact: true }).isDisabled()).toBe(true);
   await dialog.getByRole("checkbox", { name: "Give those clients access" }).check();
   await tab.answer("Restore");
   await closed();
   expect(await zk.exists("/vault/old")).not.toBeNull();
+});
+
+test("an earlier value returns under the present ACL", async () => {
+  await zk.create("/safe", { data: "old" });
+  const stat = await zk.set("/safe", "new");
+  await zk.setAcl("/safe", parseAcl("world:anyone:rwa"));
+  await tab.go(`tree/safe?at=${zxidText(stat.czxid)}`);
+  await tab.press("Restore this version");
+  await tab.see("/safe would be open to more clients than now");
+  await tab.page.getByRole("checkbox", { name: "Keep the present ACLs" }).check();
+  await tab.see("The present ACL of /safe is kept");
+  await tab.answer("Restore");
+  await closed();
+  expect([await stored("/safe"), (await zk.getAcl("/safe")).acl]).toEqual([
+    "old",
+    parseAcl("world:anyone:rwa"),
+  ]);
+});
+
+test("a copy or an import below a restricted znode needs a confirmation, or another ACL", async () => {
+  await zk.create("/public", { data: "value" });
+  await zk.create("/closed", { acl: parseAcl("world:anyone:cdr") });
+  const dialog = tab.page.getByRole("dialog");
+  const confirm = async (action: string, path: string) => {
+    await tab.answer("Preview");
+    await tab.see(`${path} would be open to more clients than the ancestor /closed`);
+    expect(await dialog.getByRole("button", { name: action, exact: true }).isDisabled()).toBe(true);
+    await dialog.getByRole("checkbox", { name: "Give those clients access" }).check();
+    await tab.answer(action);
+  };
+  const beginCopy = async (path: string) => {
+    await tab.go("tree/public");
+    await tab.press("Copy to…");
+    await dialog.getByLabel("New path").fill(path);
+  };
+  await beginCopy("/closed/confirmed");
+  await confirm("Copy", "/closed/confirmed");
+  await closed();
+
+  await beginCopy("/closed/own");
+  await dialog.getByRole("checkbox", { name: "Give the new znodes another ACL" }).check();
+  await tab.answer("Preview");
+  await tab.see("This is a preview");
+  await tab.answer("Copy");
+  await closed();
+  await expect(zk.get("/closed/own")).rejects.toMatchObject({ code: "NOAUTH" });
+
+  await tab.go("tree/closed");
+  await tab.press("Import");
+  const file = { format: "menagerie-znodes/1", root: "/closed", znodes: [{ path: "/file", data: "value" }] };
+  const buffer = Buffer.from(JSON.stringify(file));
+  await dialog
+    .getByLabel("Exported file")
+    .setInputFiles({ name: "a.json", mimeType: "application/json", buffer });
+  await confirm("Import", "/closed/file");
+  await tab.see("The import is complete");
+  expect([await stored("/closed/confirmed"), await stored("/closed/file")]).toEqual(["value", "value"]);
 });
 
 test("a sign-out that fails says so, and leaves the operator signed in", async () => {

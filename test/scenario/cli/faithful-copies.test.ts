@@ -23,16 +23,23 @@ describe.each([
   test.each([
     ["other data", { data: "old" }],
     ["an ephemeral znode", { mode: "ephemeral" }],
-    ["a more open ACL", {}],
   ] as const)("writes nothing if the destination has %s", async (difference, options) => {
     const at = await start();
     await at.zk.create("/from/a/b", { parents: true });
-    await at.zk.setAcl("/from/a", parseAcl("world:anyone:cra"));
     await at.zk.create("/from/c");
     await at.zk.create("/to/a", { ...options, parents: true });
     const { code, err } = await transfer(at);
     expect([code, await at.zk.countDescendants("/to")]).toEqual([1, 1]);
     expect(err).toMatch(new RegExp(`has ${difference} at /to/a.*--overwrite.*--keep-existing`));
+  });
+
+  test("writes nothing below a znode that lets more clients delete its children", async () => {
+    const at = await start();
+    for (const path of ["/from/a/b", "/to/a"]) await at.zk.create(path, { parents: true });
+    await at.zk.setAcl("/from/a", parseAcl("world:anyone:cr"));
+    const { code, err } = await transfer(at);
+    expect([code, await at.zk.countDescendants("/to")]).toEqual([1, 1]);
+    expect(err).toMatch(/\/to\/a would be open.*--widen-acls/);
   });
 
   test("says in a dry run that it would refuse", async () => {

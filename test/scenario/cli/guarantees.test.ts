@@ -65,8 +65,8 @@ describe.each(Object.keys(READS))("a value through the %s", (name) => {
 
 describe.each(rowsOf(IMPORTS))("an import through the %s", (_name, importAll) => {
   test.each([
-    ["writes nothing if its last znode may not be created", "r", false, 12],
-    ["writes all of it otherwise", "cr", true, 14],
+    ["writes nothing if its last znode may not be created", "rw", false, 12],
+    ["writes all of it otherwise", "crw", true, 14],
   ])("%s", async (_case, perms, isDone, znodes) => {
     const root = await newTree(1);
     await protect(`${root}/b0/n9`, perms);

@@ -248,7 +248,7 @@ test.each([
       ...login,
     );
     expect(code).toBe(isRefused ? 1 : 0);
-    const reason = `${root}/renamed allows more than that of the deleted ${root}/secret`;
+    const reason = `${root}/renamed would be open to more clients than the deleted ${root}/secret`;
     expect(err.includes(reason)).toBe(isRefused);
   },
 );
@@ -261,6 +261,8 @@ test("renaming a file that a rule hides is refused", async () => {
   await asAdmin("import", directoryWith({ secret: "x" }), "/site");
   await asAdmin("rule", "add", "subtree /site/secret block");
   const { err } = await asAdmin("import", directoryWith({ renamed: "x" }), "/site", ...SYNC);
-  expect(err).toContain("does not cover the new /site/renamed");
+  expect(err).toContain(
+    "/site/renamed would be open to more clients than the deleted /site/secret, which rule 0 restricts",
+  );
   expect((await asAdmin("ls", "-1", "/site")).out).toBe("secret\n");
 });

@@ -42,7 +42,7 @@ test("pruning keeps a parent that the file only implies", async () => {
 });
 
 test.each([
-  ["auth::cdrwa", "lets more users read"],
+  ["auth::cdrwa", "allows more than the specified ACL"],
   ["auth::cdrwa,world:anyone:r", "allows more than the specified ACL"],
 ])("--acl %s over an open znode is rejected", async (acl, reason) => {
   const root = await world.plant("/a");
@@ -64,8 +64,7 @@ test.each([
 test.each([
   ["world:anyone:cdrwa", ["", "/a"], /allows more than the specified ACL/],
   [`auth::cdrwa,world:anyone:r,digest:bob:${"A".repeat(27)}=:w`, [""], /allows more than the specified ACL/],
-  ["auth::cdrwa", ["", "/a"], /lets more users read than the ACL of the parent/],
-  ["auth::cdrwa", ["/a"], /lets more users read than the ACL of the parent/],
+  ["auth::cdrwa", ["/a"], /^Note: The versions .*\n$/],
   ["auth::cdrwa,world:anyone:r", ["", "/a"], /^Note: The versions .*\n$/],
 ])("with --acl, a root with %s and the paths %j, the warning is %s", async (acl, paths, warning) => {
   const root = await world.plant();

@@ -77,7 +77,7 @@ test("an undo recreates an open znode in a restricted subtree only after a confi
   await world.ann.setAcl(root, CREATOR_ACL);
   const line = `undo ${root}/old`;
   const { out, err } = await asAnn(`${line} --dry-run`);
-  expect(out + err).toContain(`The old ACL of ${root}/old gives access`);
+  expect(out + err).toContain(`${root}/old would be open to more clients than the ancestor ${root}`);
   expect(await asAnn(`${line} --yes`, "y")).toMatchObject({
     code: 1,
     err: expect.stringContaining("--widen-acls"),

@@ -363,12 +363,14 @@ describe("a tree of 300 children", () => {
       await call("removeRule", { id: await page.call("enforceRule", { id }) });
     }),
     importInspect: "importWrite",
+    importSurroundings: "importWrite",
     importTrial: "importWrite",
     importBegin: "importWrite",
     importMark: "importWrite",
     importWrite: withZnode(async (path) => {
       const znodes = [{ path: `${path}/${NAME}`, data: VALUE, acl: [LOCAL_ACL] }];
       await call("importInspect", { znodes });
+      await call("importSurroundings", { path });
       expect(await page.call("importTrial", { znodes })).toBeNull();
       const { anchor } = await page.call("importBegin", { path });
       await call("importWrite", { znodes });

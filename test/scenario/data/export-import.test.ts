@@ -248,16 +248,16 @@ describe.each(Object.entries(TOOLS))("the %s", (name, tool) => {
   test.each<[string, readonly string[], RegExp]>([
     ["may not be read", [BOB], /you may not read it/],
     ["may not be written", [`digest:${digestOf("ann")}:r`], /you may not write \/m\/z/],
-    ["would expose the data", [OPEN], /lets more users read it/],
+    ["would expose the data", [OPEN], /\/m\/z would be open to more clients than the source/],
   ])("writes nothing if an existing znode %s", async (_, acl, message) => {
     const fixture = await start();
     await plant(fixture.zk, { "/m": [OPEN], "/m/z": acl });
     await expectRejected(fixture, fileOf([...MANY, { path: "/z", acl: [ANN] }]), message, "/m");
   });
 
-  test("warns of children below a znode that is less protected than in the file, unless that is the root", async () => {
+  test("refuses children below a znode that is less protected than in the file, unless that is the root", async () => {
     const fixture = await start();
-    await plant(fixture.zk, { "/open": [OPEN], "/same": [ANN, BOB], "/stricter": [ANN] });
+    await plant(fixture.zk, { "/open": [OPEN], "/same": [ANN, BOB] });
     const protectedBy = (...acl: string[]) =>
       JSON.stringify({
         format: EXPORT_FORMAT,
@@ -267,12 +267,10 @@ describe.each(Object.entries(TOOLS))("the %s", (name, tool) => {
           { path: "/c", data: "" },
         ],
       });
-    for (const text of [protectedBy(ANN, BOB), protectedBy("auth::cdrwa")]) {
-      expect(await tool.import(fixture, text, "/open")).toContain("The ACL of /open lets more users list");
-      await fixture.zk.delete("/open/c");
-    }
-    for (const root of ["/same", "/stricter", ""]) {
-      expect(await tool.import(fixture, protectedBy(ANN, BOB), root || "/")).not.toContain("lets more users");
+    for (const text of [protectedBy(ANN, BOB), protectedBy("auth::cdrwa")])
+      await expectRejected(fixture, text, /\/open would be open to more clients than the source/, "/open");
+    for (const root of ["/same", ""]) {
+      await tool.import(fixture, protectedBy(ANN, BOB), root || "/");
       expect(await fixture.zk.exists(`${root}/c`)).not.toBeNull();
     }
   });

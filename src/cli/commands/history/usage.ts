@@ -9,7 +9,7 @@ export const HISTORY_COMMANDS = {
   export: ["path [file] [--at time]", "write a subtree as JSON, now or in the past"],
   diff: ["--from time [--to time] [path]", "show how a subtree differs between two points in time"],
   undo: [
-    "path [--no-guess] | zxid [path] [--txn] | --from time [--to time] [--deleted-by session] path [--yes] [--partial] [--widen-acls] [--dry-run]",
+    "path [--no-guess] | zxid [path] [--txn] | --from time [--to time] [--deleted-by session] path [--yes] [--partial] [--keep-acls] [--widen-acls] [--dry-run]",
     "bring back a deleted subtree, or revert one operation or the changes of a period; recreated znodes start at version 0",
   ],
 } as const;

@@ -34,7 +34,6 @@ export interface ImportCommandFlags extends ImportFlags {
   readonly prune?: boolean;
   readonly yes?: boolean;
   readonly exitCode?: boolean;
-  readonly acl?: string;
 }
 
 /** `menagerie import`. */
@@ -68,8 +67,9 @@ export async function importCommand(invocation: Invocation<ImportCommandFlags>):
       prunes: flags.prune,
       prefersAtomic: true,
       sourceWarnings,
+      consent: { widenAcls: flags.widenAcls, yes: flags.yes, prompt },
       ...source.settings,
-      ...(acl !== undefined && { defaultAcl: aclToEntries(aclArgument(acl, root)) }),
+      ...(acl !== undefined && { acl: aclToEntries(aclArgument(acl, root)) }),
       async onPlanned(change) {
         preview = previewImport(change, dryRun, explain);
         hasDrift = Boolean(change.raised?.length);

@@ -33,6 +33,10 @@ const EXISTING_FLAGS: readonly FlagDefinition[] = [
     conflicts: ["overwrite"],
   },
 ];
+const WIDEN_FLAG: FlagDefinition = {
+  syntax: "--widen-acls",
+  description: "confirm that znodes become open to more clients than their source or their nearest ancestor",
+};
 const EXISTING_NOTE =
   "If an existing znode has other data, nothing is written without --overwrite or --keep-existing.";
 
@@ -204,8 +208,9 @@ export const importTree = defineCommand<ImportCommandFlags>({
     {
       syntax: "--acl <acl>",
       description:
-        "the ACL of new znodes that have none in the source (default: open; within a directory, the parent's)",
+        "the ACL of all new znodes (default: that in the source, or else open; within a directory, the parent's)",
     },
+    WIDEN_FLAG,
     DRY_RUN_FLAG,
     { syntax: "--exit-code", description: "with --dry-run: exit with 3 if there are differences" },
     ...SESSION_FLAGS,
@@ -240,7 +245,14 @@ export const copy = defineCommand<ImportFlags>({
       complete: "znode",
     },
   ],
-  flags: [...EXISTING_FLAGS, DRY_RUN_FLAG, ...SESSION_FLAGS, ...DESTINATION_FLAGS],
+  flags: [
+    ...EXISTING_FLAGS,
+    { syntax: "--acl <acl>", description: "the ACL of all new znodes (default: that in the source)" },
+    WIDEN_FLAG,
+    DRY_RUN_FLAG,
+    ...SESSION_FLAGS,
+    ...DESTINATION_FLAGS,
+  ],
   examples: [
     "menagerie copy /config /config-old",
     "menagerie copy /config --server prod:2181 --to-server staging:2181",
@@ -253,12 +265,12 @@ export const move = defineCommand<ImportFlags>({
   group: "data",
   suggestedFor: ["mv", "rename"],
   summary: "move a subtree with its ACLs to a new path",
-  details: `The subtree is copied and then deleted, so clients can see both for a moment. A znode that changes meanwhile stays where it is, and one that is deleted meanwhile is not revived. Sequence counters are kept. ${VERSIONS_NOTE}. Rules and quotas stay at the old path, so the command warns of them, and rejects a move out of a read= or write= rule. Ephemeral znodes cannot be moved. On an Apache server, container and TTL znodes become persistent.`,
+  details: `The subtree is copied and then deleted, so clients can see both for a moment. A znode that changes meanwhile stays where it is, and one that is deleted meanwhile is not revived. Sequence counters are kept. ${VERSIONS_NOTE}. Rules and quotas stay at the old path, so the command warns of them, and asks before a move out of a read= or write= rule. Ephemeral znodes cannot be moved. On an Apache server, container and TTL znodes become persistent.`,
   args: [
     { syntax: "<source>", description: "the root of the subtree", complete: "znode" },
     { syntax: "<destination>", description: "the new path, whose parent must exist", complete: "znode" },
   ],
-  flags: [DRY_RUN_FLAG, ...SESSION_FLAGS],
+  flags: [WIDEN_FLAG, DRY_RUN_FLAG, ...SESSION_FLAGS],
   examples: ["menagerie move /config /config-old"],
   run: async (invocation) => (await transfers()).move(invocation),
 });

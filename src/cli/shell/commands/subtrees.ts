@@ -7,11 +7,13 @@ import {
   type ExportedZnode,
   type SubtreeExport,
 } from "../../../actions/export/export-format.ts";
+import { checkedTypedAcl } from "../../../actions/set-acl.ts";
 import { byCodeUnit, levelOrder, walk } from "../../../actions/walk/walk.ts";
-import { dataOf, isSameData } from "../../../actions/znode-values.ts";
+import { aclToEntries, dataOf, isSameData } from "../../../actions/znode-values.ts";
 import { IN_FLIGHT_MAX, inParallel, inParallelBySize } from "../../../base/concurrency.ts";
 import { matchesGlob } from "../../../base/glob.ts";
 import { counted } from "../../../base/text.ts";
+import { parseAcl } from "../../../client/acl.ts";
 import type { Client } from "../../../client/client.ts";
 import { nameOf, parentOf } from "../../../protocol/path.ts";
 import { printableData } from "../../../tools/printable.ts";
@@ -160,6 +162,8 @@ export const importTree: ShellCommand = {
       { name: "f", description: "overwrite the data of znodes that exist" },
       { name: "k", description: "keep the znodes that exist with other data" },
       { name: "n", description: "change nothing, only check and count" },
+      { name: "-acl", description: "the ACL of all new znodes", hasValue: true },
+      { name: "-widen-acls", description: "confirm that znodes become open to more clients" },
     ],
   },
   argsMin: 1,
@@ -169,7 +173,15 @@ export const importTree: ShellCommand = {
     if (args.has("f") && args.has("k")) throw new CliError("Give -f or -k, not both.");
     const exported = await readExport(file, context.err);
     const root = checkPath(path ?? exported.root);
-    const request = { root, overwrite: args.has("f"), keepExisting: args.has("k"), dryRun: args.has("n") };
+    const acl = args.value("-acl");
+    const request = {
+      root,
+      overwrite: args.has("f"),
+      keepExisting: args.has("k"),
+      dryRun: args.has("n"),
+      acl: acl === undefined ? undefined : aclToEntries(checkedTypedAcl(parseAcl(acl), root)),
+      consent: { widenAcls: args.has("-widen-acls"), prompt: context.shell.options.prompt },
+    };
     return {
       file,
       ...(await runImport("import", exported, request, context, { overwrite: "-f", keepExisting: "-k" })),

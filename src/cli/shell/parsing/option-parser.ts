@@ -1,6 +1,6 @@
 import { UsageError } from "../../frame/cli-error.ts";
 
-/** An option of a command: one dash, any number of letters. */
+/** An option of a command: one dash, any number of letters. The name of one of our long options begins with a dash. */
 export interface OptionRow {
   readonly name: string;
   /** Apache's description of the option, shown in help and in errors about option groups. */
@@ -71,7 +71,7 @@ class Parsing {
       if (hasEnded) this.#rest.push(arg);
       else if (arg === "--") hasEnded = true;
       else if (this.#open !== undefined && this.#isValue(arg)) this.#giveValue(unquote(arg));
-      else if (arg.startsWith("--")) throw this.#unrecognized(arg);
+      else if (arg.startsWith("--") && this.#row(arg.slice(1)) === undefined) throw this.#unrecognized(arg);
       else if (arg.startsWith("-") && arg.length > 1) this.#option(arg);
       else this.#rest.push(arg);
     }

@@ -143,6 +143,15 @@ export default {
       await t.ok(`undo ${zxid} --partial --yes`);
       expect([await textOf(t), await t.zk.countDescendants(t.path)]).toEqual(["data", 1]);
     },
+    async "--keep-acls"(t) {
+      const [first] = await threeChanges(t);
+      await t.zk.setAcl(t.path, parseAcl("world:anyone:rwa"));
+      await t.ok(`undo ${t.path} --from ${first} --keep-acls --yes`);
+      expect([await textOf(t), (await t.zk.getAcl(t.path)).acl]).toEqual([
+        "one",
+        parseAcl("world:anyone:rwa"),
+      ]);
+    },
     async "--widen-acls"(t) {
       await t.zk.setAcl(t.path, parseAcl("world:anyone:cdra"));
       await t.ok(`undo ${zxidText(t.zk.lastZxid)} --widen-acls --yes`);

@@ -43,6 +43,16 @@ const prunes: FlagCase = async (t) => {
   expect((await t.zk.children(t.path)).children).toEqual(["new"]);
 };
 
+/** The command creates an open znode below one that nobody may write. */
+function widens(line: (t: FlagWorld) => string) {
+  return async (t: FlagWorld): Promise<void> => {
+    await t.zk.create(`${t.path}/open`);
+    await t.zk.create(`${t.path}/closed`, { acl: parseAcl("world:anyone:cdr") });
+    await t.ok(`${line(t)} --widen-acls`);
+    expect(await aclOf(t, "/closed/new")).toBe("world:anyone:cdrwa");
+  };
+}
+
 export default {
   set: {
     line: (t) => `set ${t.path} new`,
@@ -133,6 +143,7 @@ export default {
       await t.ok(`import ${exportFile(t, `${t.path}/a`)} --acl world:anyone:r`);
       expect(await aclOf(t, "/a")).toBe("world:anyone:r");
     },
+    "--widen-acls": widens((t) => `import ${exportFile(t, `${t.path}/closed/new`)}`),
     async "--exit-code"(t) {
       expect((await t.run(`import ${exportFile(t, t.path)} --dry-run --exit-code`)).code).toBe(3);
     },
@@ -151,12 +162,18 @@ export default {
       await t.ok(`copy ${t.path}/a ${t.path} --keep-existing`);
       expect([await textOf(t), await textOf(t, "/b")]).toEqual([expect.not.stringContaining("new"), "new"]);
     },
+    async "--acl"(t) {
+      await t.ok(`copy ${t.path} ${t.path}/a --acl world:anyone:r`);
+      expect(await aclOf(t, "/a")).toBe("world:anyone:r");
+    },
+    "--widen-acls": widens((t) => `copy ${t.path}/open ${t.path}/closed/new`),
     "--dry-run": changesNothing((t) => `copy ${t.path} ${t.path}/copy`),
     "--to-server": (t) => copyThroughRelay(t, ""),
     ...connectionCases(copyThroughRelay, "--to-"),
   },
   move: {
     line: (t) => `move ${t.path} ${t.path}-moved`,
+    "--widen-acls": widens((t) => `move ${t.path}/open ${t.path}/closed/new`),
     "--dry-run": changesNothing((t) => `move ${t.path} ${t.path}-moved`),
   },
 } satisfies FlagCases;

@@ -19,6 +19,7 @@ function targetWith(tree: Record<string, Existing>) {
     inspect: vi.fn<ImportTarget["inspect"]>(async (znodes) =>
       znodes.map(({ path }) => tree[path] ?? "missing"),
     ),
+    surroundings: async () => ({ rules: [], hasChroot: false }),
     trial: async () => null,
     write: vi.fn<ImportTarget["write"]>(async () => []),
   };
@@ -39,17 +40,10 @@ test("a target of over 1,000 levels is rejected before any request", async () =>
   expect((await plan(target, [{ path: "" }], { root: "/a".repeat(1000) })).writes).toHaveLength(1000);
 });
 
-test.each([
-  [{ data: "x" }, "lets more users read"],
-  [{ dataBase64: "/w==" }, "lets more users read"],
-  [{ data: "" }, "allows more than the specified ACL"],
-  [{ data: null }, "allows more than the specified ACL"],
-  [{ data: "x", acl: ["world:anyone:r"] }, "would apply to nothing"],
-])("a private default ACL forbids writing %j to a public znode", async (fields, reason) => {
-  const outcome = await plan(targetWith({ "/r": stored() }), [{ path: "", ...fields }], {
-    defaultAcl: ANN,
-  }).then(() => "planned", String);
-  expect(outcome).toContain(reason);
+test("a private ACL forbids writing to a public znode", async () => {
+  await expect(plan(targetWith({ "/r": stored() }), [{ path: "", data: "x" }], { acl: ANN })).rejects.toThrow(
+    "allows more than the specified ACL",
+  );
 });
 
 test.each(["keep", "overwrite"] as const)(
@@ -77,27 +71,60 @@ test.each([..."cdrwa"])(
     const target = targetWith({
       "/r": stored({ hasSameData: true, acl: [...ANN, `world:anyone:${letter}`] }),
     });
-    const { warnings } = await plan(target, [
-      { path: "", acl: ANN },
-      { path: "/a", acl: ANN },
-    ]);
-    expect(warnings.some((text) => text.includes("list or delete"))).toBe(!"cw".includes(letter));
+    const confirmWidening = vi.fn();
+    await plan(
+      target,
+      [
+        { path: "", acl: ANN },
+        { path: "/a", acl: ANN },
+      ],
+      { confirmWidening },
+    );
+    expect(confirmWidening).toHaveBeenCalledTimes("cw".includes(letter) ? 0 : 1);
   },
 );
 
 test("an open znode below an unreadable parent needs an explicit ACL", async () => {
-  const below = (defaultAcl: string[] | "inherited") =>
-    plan(targetWith({ "/p": "unreadable" }), [{ path: "" }], { root: "/p/r", defaultAcl });
-  await expect(below("inherited")).rejects.toThrow(/new \/p\/r lets more users read.*--acl/);
-  const { warnings } = await below(["world:anyone:cdrwa"]);
-  expect(warnings).toEqual([expect.stringContaining("new /p/r lets more users read")]);
+  const below = (root: string, acl?: string[]) =>
+    plan(targetWith({ "/p": "unreadable" }), [{ path: "" }], { root, acl, defaultAcl: "inherited" });
+  await expect(below("/p/r")).rejects.toThrow("/p/r would be open to more clients than the ancestor /p");
+  expect((await below("/p/r", ["world:anyone:cdrwa"])).counts.created).toBe(1);
+  await expect(below("/p/q/r", ANN), "a missing ancestor is open").rejects.toThrow("/p/q would be open");
+});
+
+test("a pruning import names all new znodes that are more open than any deleted one", async () => {
+  const prunedAcls = async () =>
+    new Map([
+      ["/r/open", ["world:anyone:cdrwa"]],
+      ["/r/x", ["world:anyone:r"]],
+    ]);
+  const znodes = [{ path: "/a" }, { path: "/b" }, { path: "/closed", acl: ["world:anyone:r"] }];
+  await expect(plan(targetWith({ "/r": stored() }), znodes, { prunedAcls })).rejects.toThrow(
+    /^\/r\/a, \/r\/b would be open to more clients than the deleted \/r\/x$/,
+  );
+});
+
+test.each([
+  ["/r", true],
+  ["/", false],
+])("in another ensemble, a read= rule for %s stands for that of the source: %s", async (top, isEqual) => {
+  const rule = { name: "rule 0", terms: "rule 0", restrictsReads: true, restrictsWrites: true };
+  const target = {
+    ...targetWith({}),
+    surroundings: async () => ({ rules: [{ ...rule, top }], hasChroot: false }),
+  };
+  const confirmWidening = vi.fn();
+  const origin = { route: "copy to another ensemble", rules: [{ ...rule, top: "/s" }] } as const;
+  const options = { root: "/r", existing: "keep", origin, confirmWidening, signal } as const;
+  await planImport(target, { root: "/s", znodes: [{ path: "" }] }, options);
+  expect(confirmWidening).toHaveBeenCalledTimes(isEqual ? 0 : 1);
 });
 
 test("a znode inherits the ACL that its parent keeps, and not the one in the file", async () => {
   const { writes } = await plan(
     targetWith({ "/r": stored({ acl: ANN }) }),
     [{ path: "", acl: ["world:anyone:r"] }, { path: "/a" }],
-    { defaultAcl: "inherited" },
+    { defaultAcl: "inherited", confirmWidening() {} },
   );
   expect(writes[1]).toEqual({ path: "/r/a", acl: ANN });
 });
@@ -132,6 +159,7 @@ test.each<[ExportedZnode[], number]>([
   const within = (limit: number) =>
     plan(
       targetWith({
+        "/q": stored(),
         "/q/old": stored({ dataLength: 10 }),
         "/zookeeper/quota/q": stored(),
         "/zookeeper/quota/q/zookeeper_limits": stored({ quotaText: `byteHardLimit=${limit}` }),
@@ -145,7 +173,7 @@ test.each<[ExportedZnode[], number]>([
 });
 
 test.each(["data", "dataBase64"])("large %s is sent in batches that fit into an HTTP call", async (field) => {
-  const target = targetWith({});
+  const target = targetWith({ "/r": stored() });
   const planned = await plan(
     target,
     ["/a", "/b", "/c"].map((path) => ({ path, [field]: "A".repeat(200_000) })),

@@ -124,7 +124,7 @@ describe("a trial", () => {
   });
 });
 
-test("a plan rejects an incomplete export, and warns of a parent that reveals new children", async () => {
+test("a plan rejects an incomplete export, and a parent that reveals new children", async () => {
   const root = await world.plant();
   const plan = (file: object, at = signal) =>
     planImport(
@@ -137,8 +137,11 @@ test("a plan rejects an incomplete export, and warns of a parent that reveals ne
       "\n",
     );
   const child = { path: "/a", data: "" };
-  expect(await warningsFor("cw", child)).toContain(`The ACL of ${root} lets more users list`);
-  expect([await warningsFor("cw"), await warningsFor("rda", child)].join()).not.toContain("lets more users");
+  await expect(warningsFor("cw", child)).rejects.toThrow(
+    `${root} would be open to more clients than the source`,
+  );
+  for (const warnings of [await warningsFor("cw"), await warningsFor("rda", child)])
+    expect(warnings).toContain("keep their ACL");
   expect(await warningsFor("cdrwa", child)).toBe("");
   await expect(plan({ unreadable: 2 })).rejects.toThrow("could not read (2)");
   await expect(plan({ znodes: [child] }, ABORTED)).rejects.toBe(ABORTED.reason);

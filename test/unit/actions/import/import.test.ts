@@ -56,6 +56,7 @@ function emptyTarget() {
     };
   const target: ImportTarget = {
     inspect: recorded("inspect", (znodes) => znodes.map(() => "missing" as const)),
+    surroundings: async () => ({ rules: [], hasChroot: false }),
     trial: recorded("trial", () => null),
     write: recorded("write", () => []),
   };
@@ -359,7 +360,7 @@ describe.each([true, false])("an import (atomic: %s)", (prefersAtomic) => {
 test("an import may use the caller's identities on a server that does not tell them", async () => {
   expect(
     await run(intercept(world.ann, "whoAmI", lose), await world.plant(), many(1), {
-      defaultAcl: ["auth::cdrwa"],
+      acl: ["auth::cdrwa"],
     }),
   ).toMatchObject({ created: 1 });
 });

@@ -1,7 +1,6 @@
 import { expect, test } from "vitest";
-import { excessAccess, OPEN } from "../../../../src/actions/import/import-access.ts";
-import { lostRestrictions } from "../../../../src/actions/import/lost-restrictions.ts";
-import { lostPolicies, rejectExposure } from "../../../../src/actions/move-policies.ts";
+import { OPEN, tooOpenFor } from "../../../../src/actions/import/import-access.ts";
+import { lostPolicies } from "../../../../src/actions/move-policies.ts";
 import { checkRules } from "../../../../src/actions/permissions.ts";
 import type { Client } from "../../../../src/client/index.ts";
 import { actionWorld } from "../../../support/clients/action-world.ts";
@@ -29,33 +28,14 @@ function clientWith(policies: Record<string, object[]>): Client {
 }
 
 test.each([
-  ["covers both paths", [rule("/app")], [rule("/app")], []],
-  ["has an equal at the new path", [rule("/app/a/x")], [rule("/app/b", "write=ann"), rule("/app/b/x")], []],
-  ["has an equal only at a sibling", [rule("/app/a/xy")], [rule("/app/b/x")], [true]],
-  ["has an equal only for a part", [rule("/app/a")], [rule("/app/b/x")], [true]],
-  [
-    "is replaced by another restriction",
-    [rule("/app/a")],
-    [rule("/app", "write=bob"), rule("/app/b", "read=bob")],
-    [false],
-  ],
-  [
-    "follows one that only restricts writes",
-    [rule("/app/a", "write=ann"), rule("/app/a/x")],
-    [],
-    [true, true],
-  ],
-  [
-    "leaves writes to another restriction",
-    [rule("/app/a", "write=ann")],
-    [rule("/app/b", "write=bob")],
-    [false],
-  ],
-])("a move from under a rule that %s", async (_, before, after, exposures) => {
-  const lost = await lostPolicies(clientWith({ "/a": before, "/b": after }), "/a", "/b");
-  expect(lost.map(({ exposes }) => exposes)).toEqual(exposures);
-  if (exposures.some(Boolean)) expect(() => rejectExposure(lost)).toThrow("restricted data");
-  else rejectExposure(lost);
+  ["covers both paths", [rule("/app")], [rule("/app")], 0],
+  ["has an equal at the new path", [rule("/app/a/x")], [rule("/app/b", "write=ann"), rule("/app/b/x")], 0],
+  ["has an equal only at a sibling", [rule("/app/a/xy")], [rule("/app/b/x")], 1],
+  ["has an equal only for a part", [rule("/app/a")], [rule("/app/b/x")], 1],
+  ["is replaced by another restriction", [rule("/app/a")], [rule("/app/b", "read=bob")], 1],
+  ["follows one that only restricts writes", [rule("/app/a", "write=ann"), rule("/app/a/x")], [], 2],
+])("the warnings of a move from under a rule that %s", async (_, before, after, count) => {
+  expect(await lostPolicies(clientWith({ "/a": before, "/b": after }), "/a", "/b")).toHaveLength(count);
 });
 
 test("each rule that denies writes is compared with each path, also below a chroot", async () => {
@@ -69,35 +49,6 @@ test("each rule that denies writes is compared with each path, also below a chro
   });
 });
 
-test("an import names the new znodes outside a rule that hides one of its deleted znodes", async () => {
-  const client = clientWith({
-    "/a": [rule("/app/a/other"), rule("/app/a/old", "write=ann"), rule("/app/a/x")],
-  });
-  const created = [{ path: "/a/x/new" }, { path: "/a/xy" }];
-  expect(
-    await lostRestrictions(client, { root: "/a", deleted: ["/a/old", "/a/x/old"], created, identities: [] }),
-  ).toEqual([expect.stringContaining("in /app/a/x, but does not cover the new /a/xy.")]);
-});
-
-test("an import names all new znodes that are more open than any deleted one", async () => {
-  const root = await world.plant("/open", "/x", "/y");
-  for (const name of ["x", "y"]) await world.protect(`${root}/${name}`, "r");
-  const deleted = ["open", "gone", "x", "y"].map((name) => `${root}/${name}`);
-  const created = [{ path: "/closed", acl: ["world:anyone:r"] }, { path: "/a" }, { path: "/b" }];
-  expect(await lostRestrictions(world.zk, { root, deleted, created, identities: [] })).toEqual([
-    expect.stringContaining(`new /a, /b allows more than that of the deleted ${root}/x, ${root}/y.`),
-  ]);
-});
-
-test("a new znode is compared with its nearest existing ancestor", () => {
-  const stored = new Map([
-    ["/a", ANN],
-    ["/a/open", OPEN],
-  ]);
-  const znodes = ["/elsewhere", "/a/new/deep", "/a/open/new"].map((path) => ({ path }));
-  expect(excessAccess(znodes, stored, OPEN, [])).toEqual({ tooOpen: [], exposed: ["/a/new/deep"] });
-});
-
 test.each([
   [["sasl:bob", "digest:ann:x"], "/open"],
   [["sasl:bob"], "/ann, /open"],
@@ -107,23 +58,12 @@ test.each([
     ["/ann", ANN],
     ["/open", OPEN],
   ]);
-  const { tooOpen } = excessAccess(
-    [{ path: "/ann" }, { path: "/open" }],
-    stored,
-    ["auth::cdrwa"],
-    identities,
-  );
-  expect(tooOpen.join(", ")).toBe(paths);
+  expect(tooOpenFor(["auth::cdrwa"], stored, identities).join(", ")).toBe(paths);
 });
 
-test("a default ACL is compared by the caller's identities, or else by its public entries", () => {
-  const acl = ["auth::cdrwa"];
-  const below = (identity: string) =>
-    excessAccess([{ path: "/a/b", acl }], new Map([["/a", ANN]]), acl, [identity]).exposed.length;
-  expect(["digest:ann:x", "digest:bob:x"].map(below)).toEqual([0, 1]);
-  const existing = (entry: string) =>
-    excessAccess([{ path: "/a" }], new Map([["/a", [entry]]]), acl, undefined).tooOpen.length;
-  expect(["world:anyone:r", "ip:192.0.2.1:r", "sasl:bob:r"].map(existing)).toEqual([1, 1, 0]);
+test("without the caller's identities, an auth ACL is compared with the public entries", () => {
+  const count = (entry: string) => tooOpenFor(["auth::cdrwa"], [["/a", [entry]]], undefined).length;
+  expect(["world:anyone:r", "ip:192.0.2.1:r", "sasl:bob:r"].map(count)).toEqual([1, 1, 0]);
 });
 
 test.each([
@@ -134,7 +74,7 @@ test.each([
   async (chroot, rules) => {
     const client = { chroot, get: () => world.zk.get("/missing"), exists: async () => rules };
     expect(await lostPolicies(idleClient(client), "/a", "/b")).toEqual([
-      { warning: expect.stringContaining("cannot report"), exposes: false },
+      expect.stringContaining("cannot report"),
     ]);
   },
 );
