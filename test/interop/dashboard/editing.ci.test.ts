@@ -1,7 +1,6 @@
 import type { Browser } from "playwright-core";
 import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
 import { type Client, digestAcl, formatAcl, op, parseAcl } from "../../../src/client/index.ts";
-import { zxidText } from "../../../src/protocol/zxid.ts";
 import { launchChromium, Tab } from "../../support/dashboard/browser.ts";
 import { DashboardFixture } from "../../support/dashboard/dashboard-fixture.ts";
 import { HTML } from "../../support/dashboard/sample-tree.ts";
@@ -218,9 +217,11 @@ test("a restore that opens a znode needs a confirmation of its own", async () =>
 
 test("an earlier value returns under the present ACL", async () => {
   await zk.create("/safe", { data: "old" });
-  const stat = await zk.set("/safe", "new");
+  await zk.set("/safe", "new");
   await zk.setAcl("/safe", parseAcl("world:anyone:rwa"));
-  await tab.go(`tree/safe?at=${zxidText(stat.czxid)}`);
+  await tab.go("tree/safe", "new");
+  await tab.press("History");
+  await tab.page.getByRole("link", { name: "Version 0" }).click();
   await tab.press("Restore this version");
   await tab.see("/safe would be open to more clients than now");
   await tab.page.getByRole("checkbox", { name: "Keep the present ACLs" }).check();
@@ -254,12 +255,16 @@ test("a copy or an import below a restricted znode needs a confirmation, or anot
   await closed();
 
   await beginCopy("/closed/own");
+  await tab.answer("Preview");
+  await tab.see("/closed/own would be open");
   await dialog.getByRole("checkbox", { name: "Give the new znodes another ACL" }).check();
+  await dialog.getByLabel("Scheme").selectOption("world");
+  await dialog.getByRole("checkbox", { name: "Write" }).uncheck();
   await tab.answer("Preview");
   await tab.see("This is a preview");
   await tab.answer("Copy");
   await closed();
-  await expect(zk.get("/closed/own")).rejects.toMatchObject({ code: "NOAUTH" });
+  expect((await zk.getAcl("/closed/own")).acl).toEqual(parseAcl("world:anyone:cdra"));
 
   await tab.go("tree/closed");
   await tab.press("Import");

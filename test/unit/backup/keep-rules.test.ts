@@ -71,18 +71,18 @@ function preview(current: DataTree, restored: DataTree): string {
   return lines.join("\n");
 }
 
-const adminWith = (hash: string) => [{ perms: 31, id: { scheme: "digest", id: `root:${hash}` } }];
+const adminWith = (hash: string) => [{ perms: 31, id: { scheme: "digest", id: `root:${hash}` } }, { perms: 1, id: { scheme: "world", id: "anyone" } }];
 
 test.each([
   [
     "none",
     OPEN,
-    /keep the present ACL of \/: digest:root:x:cdrwa\n.*backup's ACL of \/: world:anyone:cdrwa$/,
+    /keep the present ACL of \/: digest:root:x:cdrwa,world:anyone:r\n.*backup's ACL of \/: world:anyone:cdrwa$/,
   ],
   [
     "a leaked password",
     adminWith("s3cr3t"),
-    /backup's ACL of \/: digest:root:x:cdrwa, with another password$/,
+    /backup's ACL of \/: digest:root:x:cdrwa,world:anyone:r, with another password$/,
   ],
   ["the same", adminWith("present"), /^$/],
 ])(

@@ -39,7 +39,7 @@ export function previewRules(current: Database, restored: Database, context: Bac
 function previewRootAcl(current: Database, restored: Database, { print, warn }: BackupContext): void {
   const [present, saved] = [rootAclOf(current), rootAclOf(restored)];
   if (isDeepStrictEqual(present, saved)) return;
-  const [presentAcl, backupAcl] = [aclToText(maskAcl(present)), aclToText(maskAcl(saved))];
+  const [presentAcl, backupAcl] = [maskedText(present), maskedText(saved)];
   const isKept = hasAdministrator(current.tree);
   print(`  ${isKept ? "keep" : "replace"} the present ACL of /: ${printable(presentAcl)}`, {
     presentAcl,
@@ -54,6 +54,10 @@ function previewRootAcl(current: Database, restored: Database, { print, warn }: 
     `This server has no administrator, so it gets those of the backup: ${names}. Backups and restores then need that login. ` +
       "If you lack it, run `menagerie init-admin USER` on this server first, and restore as that user, who stays the administrator.",
   );
+}
+
+function maskedText(acl: readonly ACL[]): string {
+  return maskAcl(acl).map((entry) => aclToText([entry])).join(",");
 }
 
 function rootAclOf({ tree }: Database): readonly ACL[] {
