@@ -55,6 +55,8 @@ export function slowDisks({ members }: ScriptedCluster, flushMs: number): void {
     member.diskLatencyMs = (operation, path) => (isFlush(operation, path) ? flushMs : 0);
 }
 
+export const LEADER_CUT_OFF = "its member leads, and is cut off unawares";
+
 /** What can happen to the holder of a lock. Each fault lasts until the network is healed. */
 export const HOLD_FAULTS = {
   "its connection is reset": (context) => reset(context, context.holder.name),
@@ -117,6 +119,8 @@ export const HOLD_FAULTS = {
       later(context, () => cutHolder(context));
     });
   },
+  // The holder's member is the leader, so only the confirmation of a quorum keeps it from replying to renewals.
+  [LEADER_CUT_OFF]: cutSiteUnawares,
 } satisfies Record<string, (context: HoldFaultContext) => void>;
 
 export type HoldFault = keyof typeof HOLD_FAULTS;

@@ -6,7 +6,7 @@ import { pick } from "../features/feature.ts";
 import { PROXY, startVirtualProxy } from "../moves/virtual-relays.ts";
 import { hostOf } from "../world.ts";
 import { Contender } from "./contender.ts";
-import { HOLD_FAULTS, type HoldFault, slowDisks } from "./hold-faults.ts";
+import { HOLD_FAULTS, type HoldFault, LEADER_CUT_OFF, slowDisks } from "./hold-faults.ts";
 import { OneHolder } from "./one-holder.ts";
 
 const SAMPLE_TIMING = ["tickTime=2000", "leaderChange.detectionTime=1200"];
@@ -42,6 +42,8 @@ export function runHolds({ seed, fault, onSuspended = "grace" }: HoldRunOptions)
     apacheTiming: rng.below(3) === 0,
     isAtObserver: rng.below(5) === 0,
   };
+  // Such a leader replies for longest without leases. It steps down after `syncLimit`, so the session must be shorter.
+  if (plan.fault === LEADER_CUT_OFF) Object.assign(plan, { isAtLeader: true, timeoutMs: 4000, apacheTiming: true });
   const { voters, timeoutMs, route, isBusy } = plan;
   const settings = [...SAMPLE_TIMING, `apacheTiming=${plan.apacheTiming}`];
   const observers = plan.isAtObserver && !plan.isAtLeader ? 1 : 0;

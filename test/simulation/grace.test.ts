@@ -1,5 +1,6 @@
 // GRACE_SEEDS=1000 runs more seeds.
 import { expect, it, onTestFinished } from "vitest";
+import { ownSyncsAtOnce } from "../../sim/bugs/unconfirmed-sync.ts";
 import { HOLD_FAULTS } from "../../sim/holds/hold-faults.ts";
 import {
   type HoldOutcome,
@@ -47,3 +48,14 @@ it("the checker finds two holders if a hold trusts the replies of a member that 
     expect.stringContaining("holds it too"),
   );
 });
+
+it(
+  "the same seeds find two holders if a leader confirms renewals without a quorum",
+  async () => {
+    onTestFinished(ownSyncsAtOnce());
+    expect((await outcomesOf(SEEDS, {})).map(({ violation }) => violation)).toContainEqual(
+      expect.stringContaining("holds it too"),
+    );
+  },
+  SEEDS * 20_000,
+);

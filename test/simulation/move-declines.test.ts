@@ -4,7 +4,7 @@ import { hostOf } from "../../sim/world.ts";
 import { OPEN_ACL } from "../../src/client/index.ts";
 import { ConnectionTracker } from "../../src/client/move/connection-tracker.ts";
 import { ServerMachine } from "../../src/core/pipeline/server-machine.ts";
-import { Xid } from "../../src/protocol/opcode.ts";
+import { OpCode, Xid } from "../../src/protocol/opcode.ts";
 import { RULES_REPORT_PATH, WRITERS_REPORT_PATH } from "../../src/protocol/rules.ts";
 import { type MoveScene, moveScene } from "../support/move/move-scene.ts";
 import { framesOf, type RelayedApplication } from "../support/move/relayed-application.ts";
@@ -101,6 +101,25 @@ it("a session with more watches than a small server takes moves only when its co
     await scene.interrupt(application);
     expect(application.loss).toBeUndefined();
   }, UNCHECKED));
+
+it.each(["/", "/missing", "/later", "invalid"])(
+  "a renewal of %s, which has no txn, gets the reply of the first server, and so does the write after it",
+  (path) =>
+    moveScene(async (scene) => {
+      const application = await scene.application();
+      await untilAnswered(scene, application, application.send("create", { ...creation("/held"), flags: 1 }));
+      const before = application.frames.length;
+      application.withhold();
+      application.send("multi", { kind: "write", ops: [{ type: OpCode.check, path, version: -1 }] });
+      application.send("create", creation("/later"));
+      await scene.wait(100);
+      const first = framesOf(application.withheld!);
+      await scene.interrupt(application);
+      await scene.wait(100);
+      expect([application.loss, first.length]).toEqual([undefined, 2]);
+      expect(application.frames.slice(before)).toEqual(first);
+    }, UNCHECKED),
+);
 
 describe("under a leader with which sessions cannot move", () => {
   /** Every member that begins to follow takes its leader for an Apache server. */

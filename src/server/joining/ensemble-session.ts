@@ -16,7 +16,8 @@ export interface CurrentMembers {
 
 /**
  * Reads the configuration after a txn that changes nothing. A sync would not do: decision 50 needs a txn that is on the
- * disks of a quorum.
+ * disks of a quorum. The client must own no ephemeral znode, or its server takes the request for a renewal, and may
+ * not log it.
  *
  * @throws the client's errors, or MembershipError if the server is not part of an ensemble
  */

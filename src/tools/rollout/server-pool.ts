@@ -72,7 +72,10 @@ function withFollowersMembership(readings: readonly Reading[]): ServerReport[] {
   );
 }
 
-/** Commits a txn that changes nothing. Opening a session would not do, because a local session has no txn. */
+/**
+ * Commits a txn that changes nothing. Opening a session would not do, because a local session has no txn. The client
+ * must own no ephemeral znode, or its server takes the request for a renewal, and may not log it.
+ */
 function writeNothing(client: Client): Promise<unknown> {
   return client.multi([op.check(CONFIG_PATH)]);
 }

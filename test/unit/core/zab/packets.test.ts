@@ -3,6 +3,7 @@ import {
   announcesBulkWrites,
   announcesConsent,
   announcesPromises,
+  announcesRenewals,
   announcesStatusMessages,
   decodeLeaderInfo,
   decodeLearnerInfo,
@@ -13,6 +14,7 @@ import {
   PacketType,
   UPTODATE_BULK_PACKET,
   UPTODATE_NO_CONSENT_PACKET,
+  UPTODATE_NO_RENEWALS_PACKET,
 } from "../../../../src/core/zab/packets.ts";
 import { JuteReader } from "../../../../src/protocol/jute-reader.ts";
 import { QuorumPacket } from "../../../../src/protocol/records/quorum.ts";
@@ -48,15 +50,16 @@ test.each([
 });
 
 test.each([
-  ["Apache", null, [false, false, false]],
-  ["a version with only bulk writes", int(1), [true, false, false]],
-  ["apacheTiming", dataOf(UPTODATE_NO_CONSENT_PACKET), [true, true, false]],
-  ["this version", dataOf(UPTODATE_BULK_PACKET), [true, true, true]],
-  ["a later version", int(255), [true, true, true]],
+  ["Apache", null, [false, false, false, false]],
+  ["a version with only bulk writes", int(1), [true, false, false, false]],
+  ["0.11.0", int(7), [true, true, true, false]],
+  ["an observer master under 0.11.0", dataOf(UPTODATE_NO_RENEWALS_PACKET), [true, true, true, false]],
+  ["apacheTiming", dataOf(UPTODATE_NO_CONSENT_PACKET), [true, true, false, true]],
+  ["this version", dataOf(UPTODATE_BULK_PACKET), [true, true, true, true]],
+  ["a later version", int(255), [true, true, true, true]],
 ])("the features in the UPTODATE of %s", (_, data, features) => {
-  expect([announcesBulkWrites(data), announcesStatusMessages(data), announcesConsent(data)]).toEqual(
-    features,
-  );
+  const tests = [announcesBulkWrites, announcesStatusMessages, announcesConsent, announcesRenewals];
+  expect(tests.map((announces) => announces(data))).toEqual(features);
 });
 
 test("a LEADERINFO may lack its data, its offer or its tree, and only ours has an offer", () => {
