@@ -26,7 +26,7 @@ import type {
   DeleteAllOptions,
   PageOptions,
 } from "./bulk/bulk-options.ts";
-import { listMany } from "./bulk/bulk-reads.ts";
+import { listAtOnce, listMany } from "./bulk/bulk-reads.ts";
 import { deleteUnchanged, multiIfUnchanged, scanChildren, setIfUnchanged } from "./bulk/scan-calls.ts";
 import { ServerOffer } from "./bulk/server-offer.ts";
 import type { CallContext } from "./call-context.ts";
@@ -343,6 +343,14 @@ export abstract class ZnodeMethods extends SessionMethods {
    */
   getMany(paths: readonly string[], options?: CallOptions): Promise<ReadResult<GetOp>[]> {
     return rejectSurplus("getMany", arguments, 2) ?? bulk.getMany(this.#context, paths, options);
+  }
+
+  /** @internal Lists the children with their Stats. Resolves with undefined if one request cannot do that. */
+  async childrenWithStats(
+    path: string,
+    options: CallOptions,
+  ): Promise<readonly { readonly name: string; readonly stat: Stat }[] | undefined> {
+    return (await listAtOnce(this.#context, path, false, options))?.children;
   }
 
   /** @internal */

@@ -87,22 +87,37 @@ export async function readEach<Op extends ReadOp, Alone extends ReadSuccess<Op>>
   return results;
 }
 
+/**
+ * Lists the children with their Stats, and optionally their data, in one request. Resolves with undefined if the server
+ * lacks that request, the reply does not fit, or a znode is unreadable.
+ */
+export async function listAtOnce(
+  context: CallContext,
+  path: string,
+  withData: boolean,
+  options: CallOptions,
+): Promise<ChildrenWithDataResult | undefined> {
+  const serverPath = withChroot(context.client.chroot, path);
+  const extra = { path: serverPath, watch: false, filter: ListFilter.all, withStat: true, withData };
+  try {
+    const call = new Call(OpCode.listWithData, serverPath, { extra });
+    const result = await context.offer.submit<ChildrenWithDataResult>(call, options);
+    return result === NOT_OFFERED ? undefined : result;
+  } catch (error) {
+    if (!isCode(error, "MARSHALLINGERROR", "NOAUTH")) throw error;
+    return undefined;
+  }
+}
+
 /** Reads the children in one request if the server can and the reply fits, and otherwise page by page. */
 export async function readChildren(
   context: CallContext,
   path: string,
   options: CallOptions,
 ): Promise<ChildrenWithDataResult> {
-  const serverPath = withChroot(context.client.chroot, path);
-  const extra = { path: serverPath, watch: false, filter: ListFilter.all, withStat: true, withData: true };
-  try {
-    const call = new Call(OpCode.listWithData, serverPath, { extra });
-    const result = await context.offer.submit<ChildrenWithDataResult>(call, options);
-    if (result !== NOT_OFFERED) return result;
-  } catch (error) {
-    // After NOAUTH the single reads find out which znode it is.
-    if (!isCode(error, "MARSHALLINGERROR", "NOAUTH")) throw error;
-  }
+  const atOnce = await listAtOnce(context, path, true, options);
+  // After NOAUTH the single reads find out which znode it is.
+  if (atOnce !== undefined) return atOnce;
   // A child that is deleted and created again is in two pages.
   const children = new Map<string, ChildWithData>();
   let stat: ChildrenWithDataResult["stat"] | undefined;

@@ -13,7 +13,7 @@ import type { ErrorSink } from "../shared/report.ts";
 import { isSameWrite } from "../shared/same-write.ts";
 import { OPTIONAL_VALUES, ValueFormat, type ValueOptions } from "../shared/value-format.ts";
 import { mapCalls, readIfExists } from "../shared/znode-calls.ts";
-import { loadChildren, readTogether, STEP_ZNODES } from "./cache-reads.ts";
+import { confirmLarge, loadChildren, readTogether, STEP_ZNODES } from "./cache-reads.ts";
 import type { CachedNode, CacheEvent, NodeOf, TypedNode } from "./cached-node.ts";
 import { DECODE_WITH, typedNode } from "./node-decoder.ts";
 import { REPAIR, type Refresh, RefreshQueue } from "./refresh-queue.ts";
@@ -44,8 +44,8 @@ export interface TreeCacheOptions<T = never>
  * Keeps a copy of a subtree in memory, updated through one recursive watch. The cache may lag behind the server, but
  * each cached znode always shows a state that it really had.
  *
- * After a reconnect or a new session, the cache reads its subtree with the same bulk reads as at its start, and
- * reports the differences.
+ * After a reconnect or a new session, the cache reads its subtree again, and reports the differences. It downloads
+ * a large value only if that has changed.
  *
  * The cache creates no znodes. It requires ZooKeeper 3.6 or later.
  * @example
@@ -225,7 +225,8 @@ export class TreeCache<T = never> implements AsyncDisposable {
   }
 
   async #walkLevels(path: string, onUnreadable: OnUnreadable, deadline: Deadline): Promise<void> {
-    await this.#refresh(path, deadline);
+    const unchanged = await confirmLarge(this.#client, this.#nodes.get(path), deadline);
+    await (unchanged === undefined ? this.#refresh(path, deadline) : this.#store([unchanged], deadline));
     const top = this.#nodes.get(path);
     if (!top?.stat.numChildren) return this.#forgetBelow(path);
     let level = [top];
@@ -257,6 +258,7 @@ export class TreeCache<T = never> implements AsyncDisposable {
     deadline: Deadline,
   ): Promise<void> {
     const missing = new Set(this.#children.get(parent.path));
+    const cached = new Map(Array.from(missing, (path) => [path, this.#nodes.get(path)!]));
     const added = new Map<string, CachedNode>();
     const keep = (nodes: readonly CachedNode[]): Promise<void> => {
       const now: CachedNode[] = [];
@@ -274,7 +276,7 @@ export class TreeCache<T = never> implements AsyncDisposable {
       missing.delete(child);
       onUnreadable(child, error);
     };
-    await loadChildren(this.#client, parent, keep, skip, deadline);
+    await loadChildren(this.#client, parent, keep, skip, deadline, cached);
     for (const child of missing) {
       this.#forget(child);
       this.#forgetBelow(child);

@@ -138,18 +138,19 @@ export const checkNotExists = {
 /** Fails unless the znode's Stat matches a pattern. It is valid alone and inside a multi. */
 export const checkStat = { ...CHECK, opcode: 504, request: CheckStatRequest } as const satisfies Operation;
 
-/** Decodes the reply to a request for both Stats and data, which is the only form that the client sends. */
+/** Decodes the reply to a request for Stats, as the client always sends. Data that was not requested is null. */
 function readListWithData(reader: JuteReader) {
   const names = readStrings(reader);
   const stat = readStat(reader);
-  const expectOneEach = (): void => {
-    if (reader.readInt() !== names.length) throw new JuteError("a list whose vectors differ in length");
+  const expectOneEach = (length: number): void => {
+    if (length !== names.length) throw new JuteError("a list whose vectors differ in length");
   };
-  expectOneEach();
+  expectOneEach(reader.readInt());
   const stats = names.map(() => readStat(reader));
-  expectOneEach();
+  const values = reader.readInt();
+  if (values !== 0) expectOneEach(values);
   const children = names.map((name, at) => {
-    const view = reader.readBuffer();
+    const view = values === 0 ? null : reader.readBuffer();
     return { name, data: view === null ? null : unpooledCopy(view), stat: stats[at]! };
   });
   return { children, stat };

@@ -1,5 +1,7 @@
-// What a burst of changes and a reconnect cost a cache, in round trips of virtual time and in requests.
-import { expect, it } from "vitest";
+// What a burst of changes and a reconnect cost a cache, in round trips of virtual time, requests and bytes.
+import { expect, it, onTestFinished, vi } from "vitest";
+import { inParallel } from "../../../../src/base/concurrency.ts";
+import { ServerOffer } from "../../../../src/client/bulk/server-offer.ts";
 import { op, parseAcl } from "../../../../src/client/index.ts";
 import type { CacheEvent } from "../../../../src/recipes/index.ts";
 import { contentsOf, runScript, treeOf } from "../../../support/recipes/actor.ts";
@@ -71,6 +73,74 @@ for (const [parents, children] of [
       expect(atReconnect).toBeLessThanOrEqual(2 * atStart);
     },
   );
+
+for (const [parents, children, bytes] of [
+  [1, 0, 50_000],
+  [1, 200, 50_000],
+  [1, 3000, 2000],
+  [30, 3, 5000],
+] as const)
+  for (const hasBulkReads of [true, false])
+    scenario(
+      `a reconnect reads only the changed of ${parents} x ${children} large values, ${hasBulkReads ? "with" : "without"} bulk reads`,
+      async (a, b) => {
+        // On Apache's servers the offer is empty.
+        if (!hasBulkReads) {
+          const spy = vi.spyOn(ServerOffer.prototype, "has").mockReturnValue(false);
+          onTestFinished(() => spy.mockRestore());
+        }
+        const data = "x".repeat(bytes);
+        await b.zk.create(P, { data });
+        for (let parent = 0; children > 0 && parent < parents; parent++) {
+          await b.zk.create(`${P}/${parent}`);
+          const paths = Array.from({ length: children }, (_, child) => `${P}/${parent}/${child}`);
+          await inParallel(paths, (path) => b.zk.create(path, { data }), 100);
+        }
+        const cache = new a.recipes.TreeCache(a.zk, P);
+        const atStart = await requestsOf(a, () => cache.start());
+        const bytesAtStart = a.route.replyBytes;
+        const reconnect = (change: () => Promise<unknown>) =>
+          requestsOf(a, async () => {
+            await offline(a, 500);
+            await change();
+            await a.sleep(3000);
+          });
+        expect(await reconnect(async () => {})).toBeLessThanOrEqual(3 * atStart);
+        expect(a.route.replyBytes - bytesAtStart).toBeLessThan(bytesAtStart / 10);
+
+        // The new values have the same length as the old ones.
+        const paths = Array.from(cache.nodes(), ({ path }) => path);
+        const changeAll = () =>
+          Promise.all(paths.slice(0, 300).map((path) => b.zk.set(path, "y".repeat(bytes))));
+        expect(await reconnect(changeAll)).toBeLessThanOrEqual(3 * atStart);
+        expect(contentsOf(cache.nodes())).toEqual(await treeOf(b.zk, P));
+      },
+    );
+
+scenario("a reconnect finds all that has happened among large values", async (a, b) => {
+  const data = "x".repeat(5000);
+  await b.zk.create(P);
+  for (const name of ["same", "again", "gone", "parent", "denied"])
+    await b.zk.create(`${P}/${name}`, { data });
+  const cache = await new a.recipes.TreeCache(a.zk, P, { onError: a.onError }).start();
+  const events: string[] = [];
+  cache.on((event) => events.push(`${event.type} ${"node" in event ? event.node.path : ""}`.trim()));
+  await offline(a, 500);
+  await b.zk.multi([op.delete(`${P}/again`), op.create(`${P}/again`, { data }), op.delete(`${P}/gone`)]);
+  await b.zk.multi([op.create(`${P}/new`, { data }), op.create(`${P}/parent/child`)]);
+  await a.sleep(3000);
+  expect(events.splice(0)).toEqual([
+    `changed ${P}/again`,
+    "removed",
+    `added ${P}/new`,
+    `added ${P}/parent/child`,
+    "repaired",
+  ]);
+  await offline(a, 500);
+  await Promise.all([b.zk.setAcl(`${P}/denied`, DENIED), b.zk.set(`${P}/same`, "new")]);
+  await a.sleep(3000);
+  expect(events).toEqual(expect.arrayContaining([`changed ${P}/same`, "failed"]));
+});
 
 scenario("a znode that changes again while a burst is read is read again", async (a, b) => {
   const paths = [..."abc"].map((name) => `${P}/${name}`);

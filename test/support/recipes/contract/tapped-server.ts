@@ -17,6 +17,8 @@ const OPTIONS = serverOptions({ tickTimeMs: 2000, hasExtendedTypes: true });
 /** The network between one actor and the server. */
 export interface Route {
   requests: number;
+  /** The bytes that the server has sent. */
+  replyBytes: number;
   connection: number;
   offlineUntilMs: number;
   /** Nothing passes until then, and the connection stays open. */
@@ -51,7 +53,14 @@ export class TappedServer {
   }
 
   connect(id: string, options?: ConnectOptions): Actor & { readonly route: Route } {
-    const route: Route = { requests: 0, connection: 0, offlineUntilMs: 0, stalledUntilMs: 0, cut() {} };
+    const route: Route = {
+      requests: 0,
+      replyBytes: 0,
+      connection: 0,
+      offlineUntilMs: 0,
+      stalledUntilMs: 0,
+      cut() {},
+    };
     const actor = new Actor({
       id,
       seed: ++this.#actors,
@@ -106,6 +115,7 @@ export class TappedServer {
       route.connection = connection;
       route.cut = () => void later(() => fail("lost"));
       this.#receivers.set(connection, (bytes, isClosing) => {
+        route.replyBytes += bytes.length;
         later(() => state === "open" && handler.received(bytes));
         if (isClosing) later(() => fail("lost"));
       });
