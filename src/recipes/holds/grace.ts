@@ -8,7 +8,7 @@ import { isConnectionLost, retry } from "../shared/retry.ts";
 import { HoldClock } from "./hold-clock.ts";
 
 // These are fractions of the session's timeout. `DISCONNECTED` and `CONNECTED` count from the sending of the last write
-// that a quorum has committed. docs/internals/session-leases.md#holds-that-outlast-their-connection derives the values.
+// that a quorum has confirmed. docs/internals/session-leases.md#holds-that-outlast-their-connection derives the values.
 /**
  * When the next *renewal* is sent, a write that changes nothing. It does not wait for the reply to the previous one,
  * which may take two flushes of a slow disk.
@@ -37,9 +37,10 @@ const byConnection = new WeakMap<object, Grace>();
  * Decides how long the holds of one session may outlast its connection.
  *
  * A hold must end before its session can expire, or the lock would have two holders. A server that is cut off from the
- * quorum goes on replying to reads and pings, so all limits count from the last committed write instead. If the program
- * writes too rarely, this class sends a write that changes nothing. The argument, which is weaker on Apache's servers,
- * is in docs/internals/session-leases.md#holds-that-outlast-their-connection.
+ * quorum goes on replying to reads and pings, so all limits count from the last successful write instead. If the program
+ * writes too rarely, this class sends a write that changes nothing. A server may confirm that one without logging it.
+ * The argument, which is weaker on Apache's servers, is in
+ * docs/internals/session-leases.md#holds-that-outlast-their-connection.
  */
 export class Grace {
   readonly clock: HoldClock;
@@ -86,7 +87,7 @@ export class Grace {
   /**
    * Records a disconnection. The server's lease protects a holder only by closing its connection, so the two exceptions
    * that rely on the lease end here: the wait for the first write, and a rejected renewal. From now on, only a
-   * committed write keeps the holds.
+   * successful write keeps the holds.
    */
   disconnected(): void {
     this.#beganMs = this.#deniedMs = Number.NEGATIVE_INFINITY;
@@ -101,6 +102,8 @@ export class Grace {
   cause(isConnected: boolean): string {
     const limitMs = Math.round(this.#timeoutMs * (isConnected ? CONNECTED : DISCONNECTED));
     const unconfirmed = `no write of the last ${limitMs} ms was confirmed`;
+    const pause = this.clock.describePauseSince(this.#confirmedMs);
+    if (pause !== undefined) return `${pause}, and ${unconfirmed}, so the session may expire`;
     return isConnected
       ? `${unconfirmed}, so the session may expire. The ensemble may have stalled, or this client's calls are queued`
       : `the connection broke or is blocked, and ${unconfirmed}, so the session may expire`;
@@ -179,7 +182,7 @@ export class Grace {
 }
 
 /**
- * Waits until a quorum has committed a write, before a lost hold is resumed. Reading the znode would not be enough: an
+ * Waits until a quorum has confirmed a write, before a lost hold is resumed. Reading the znode would not be enough: an
  * Apache leader that is cut off accepts the session and still shows the znode, even after the other servers have passed
  * the lock on. If the write is rejected, for example by an ACL, the hold resumes and relies on the server's lease.
  */

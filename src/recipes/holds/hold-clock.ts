@@ -2,11 +2,15 @@ import type { Client } from "../../client/index.ts";
 
 /** A smaller jump of the wall clock, as a fraction of the session's timeout, is drift or a delay between two readings. */
 const JUMP_MIN = 1 / 50;
+/** A hold's timer reads the clock every tenth of the session's timeout. Twice that gap shows that it could not run. */
+const PAUSE_MIN = 1 / 5;
 
 /**
  * The client's monotonic clock, corrected for the time that the machine has slept. That clock stands still during a
  * sleep, whereas the servers' clocks go on. Only the wall clock shows the sleep, by jumping ahead. A clock that is set
  * ahead looks the same.
+ *
+ * It also notices when this process did not run although the clock did, so that an error can name that cause.
  */
 export class HoldClock {
   readonly #client: Client;
@@ -14,6 +18,9 @@ export class HoldClock {
   #offsetMs: number | undefined;
   /** The recent sleeps, each with the monotonic time at which it was noticed. */
   #sleeps: { readonly wokeMs: number; readonly sleptMs: number }[] = [];
+  #readMs: number | undefined;
+  /** The recent long gaps between two readings. */
+  #pauses: { readonly endedMs: number; readonly gapMs: number }[] = [];
 
   constructor(client: Client) {
     this.#client = client;
@@ -31,7 +38,20 @@ export class HoldClock {
       this.#sleeps = this.#sleeps.filter(({ wokeMs }) => wokeMs > elapsedMs - timeoutMs);
       this.#sleeps.push({ wokeMs: elapsedMs, sleptMs });
     }
+    const gapMs = elapsedMs - (this.#readMs ?? elapsedMs);
+    this.#readMs = elapsedMs;
+    if (gapMs > timeoutMs * PAUSE_MIN) {
+      this.#pauses = this.#pauses.filter(({ endedMs }) => endedMs > elapsedMs - timeoutMs);
+      this.#pauses.push({ endedMs: elapsedMs, gapMs });
+    }
     return elapsedMs;
+  }
+
+  /** Describes the longest pause of this process that has ended between a monotonic time and the last reading. */
+  describePauseSince(atMs: number): string | undefined {
+    const gaps = this.#pauses.filter(({ endedMs }) => endedMs > atMs).map(({ gapMs }) => gapMs);
+    if (gaps.length === 0) return undefined;
+    return `this process was paused or blocked its event loop for about ${Math.round(Math.max(...gaps))} ms`;
   }
 
   /** For how long the machine has slept between a monotonic time and the last reading. */

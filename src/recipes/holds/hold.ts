@@ -15,7 +15,7 @@ export const onSuspended: Schema<"stop" | "grace" | "keep"> = oneOf("stop", "gra
 export const HOLD = options({
   /**
    * When the hold ends if its session may or may not be alive. "grace" ends it before the session can expire, so it
-   * survives a quick reconnect, and costs an idle client a small write every tenth of the session timeout. "stop" ends it
+   * survives a quick reconnect, and costs an idle client a small request every tenth of the session timeout. "stop" ends it
    * when the client notices a broken connection, which can be too late. With "keep", a holder that is cut off never
    * stops, so use it only for work that checks the fencing token. Default: "grace".
    */
@@ -280,10 +280,13 @@ export class Hold implements AsyncDisposable {
   }
 
   #causeOfSuspension(): string | undefined {
-    const sleptMs = this.#clock.sleptSince(this.#clock.nowMs() - this.#client.shortestTimeoutMs * RENEWAL);
+    const recentMs = this.#clock.nowMs() - this.#client.shortestTimeoutMs * RENEWAL;
+    const sleptMs = this.#clock.sleptSince(recentMs);
     if (sleptMs > 0)
       return `the machine has slept for ${Math.round(sleptMs)} ms, or its clock was set ahead, so the session may have expired`;
-    return this.#grace?.shared.cause(this.#client.state === "connected");
+    if (this.#grace !== undefined) return this.#grace.shared.cause(this.#client.state === "connected");
+    const pause = this.#clock.describePauseSince(recentMs);
+    return pause && `${pause}, so the session may have expired`;
   }
 
   /** Whether `onSuspended` lets the hold continue while the client is in this state. */

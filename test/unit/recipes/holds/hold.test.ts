@@ -1,5 +1,5 @@
 import { once } from "node:events";
-import { describe, expect, test, vi } from "vitest";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
 import type { Client } from "../../../../src/client/index.ts";
 import { LeaderLatch } from "../../../../src/recipes/elections/leader-latch.ts";
 import { LeaderSelector } from "../../../../src/recipes/elections/leader-selector.ts";
@@ -224,6 +224,37 @@ test.each([
   else link.cut();
   await advance(ms);
   expect(hold.signal.reason).toMatchObject({ reason: "suspended", message: expect.stringMatching(message) });
+});
+
+describe("a process that has not run", () => {
+  /** Both clocks go on, but no timer fires. */
+  function block(ms: number): void {
+    const now = performance.now.bind(performance);
+    const spy = vi.spyOn(performance, "now").mockImplementation(() => now() + ms);
+    onTestFinished(() => spy.mockRestore());
+    vi.setSystemTime(Date.now() + ms);
+  }
+
+  test.each([
+    ["grace", 25_000],
+    ["grace", 60_000],
+    ["stop", 60_000],
+  ] as const)("is named by the LostError, with %s after %i ms", async (onSuspended, ms) => {
+    const { hold } = await start({ onSuspended });
+    block(ms);
+    expect(hold.signal.aborted).toBe(true);
+    expect(hold.signal.reason.message).toMatch(/: this process was paused or blocked its event loop/);
+    expect(Number(/about (\d+) ms/.exec(hold.signal.reason.message)![1])).toBeCloseTo(ms, -2);
+  });
+
+  test("is not blamed for a stall that begins after the next confirmed renewal", async () => {
+    const { zk, hold } = await start();
+    block(7000);
+    await advance(6000);
+    vi.spyOn(zk, "multi").mockReturnValue(new Promise(() => {}));
+    await advance(24_000);
+    expect(hold.signal.reason.message).toMatch(/The ensemble may have stalled/);
+  });
 });
 
 describe("a machine that has slept", () => {
