@@ -80,7 +80,7 @@ export const IDLE_HOLDERS: Workload = {
       }
     });
     const metrics = [
-      cost("renewals", "/s"),
+      cost("transactions", "/s"),
       cost("CPU time of all servers", "cores"),
       cost("the same without holds", "cores"),
       { ...cost("leader killed: lost", "holds"), isCount: true },
