@@ -64,7 +64,10 @@ export class RandomRequests {
     if (!this.#rng.oneIn(5)) return this.#change();
     const part = (): StreamRequest =>
       this.#rng.oneIn(5) ? wire.check(this.#values.path(), this.#values.version()) : this.#change();
-    return multiOf(14, this.#rng.oneIn(5) ? this.#dependentParts() : this.#rng.upTo(4, part));
+    return multiOf(
+      14,
+      this.#rng.oneIn(5) ? this.#dependentParts() : wire.neverRenewal(this.#rng.upTo(4, part)),
+    );
   }
 
   /** Operations that each depend on the effect of the earlier ones. */

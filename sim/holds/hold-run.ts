@@ -43,7 +43,8 @@ export function runHolds({ seed, fault, onSuspended = "grace" }: HoldRunOptions)
     isAtObserver: rng.below(5) === 0,
   };
   // Such a leader replies for longest without leases. It steps down after `syncLimit`, so the session must be shorter.
-  if (plan.fault === LEADER_CUT_OFF) Object.assign(plan, { isAtLeader: true, timeoutMs: 4000, apacheTiming: true });
+  if (plan.fault === LEADER_CUT_OFF)
+    Object.assign(plan, { isAtLeader: true, timeoutMs: 4000, apacheTiming: true });
   const { voters, timeoutMs, route, isBusy } = plan;
   const settings = [...SAMPLE_TIMING, `apacheTiming=${plan.apacheTiming}`];
   const observers = plan.isAtObserver && !plan.isAtLeader ? 1 : 0;

@@ -16,6 +16,7 @@ import {
   getEphemerals,
   multi,
   multiRead,
+  neverRenewal,
   OPEN,
   remove,
   removeWatches,
@@ -104,7 +105,7 @@ class SeededRandom {
       case 8:
         return setAcl(this.path(), this.acls(), this.version());
       default:
-        return multi(...Array.from({ length: 1 + this.below(4) }, () => this.part()));
+        return multi(...neverRenewal(Array.from({ length: 1 + this.below(4) }, () => this.part())));
     }
   }
 

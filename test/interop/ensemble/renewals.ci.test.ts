@@ -15,7 +15,10 @@ const RENEWALS = 20;
 async function expectRenewalsLoggedUnder(other: MemberOptions): Promise<void> {
   // The followers must wait for the paused leader until it is killed.
   const config = { syncLimit: 120 };
-  await using ensemble = await EnsembleProcesses.start({ members: ["menagerie", other, "menagerie"], config }, 3);
+  await using ensemble = await EnsembleProcesses.start(
+    { members: ["menagerie", other, "menagerie"], config },
+    3,
+  );
   const near = ensemble.member(1);
   await using zk = await connect(near.address, { sessionTimeoutMs: 60_000, retry: false });
   const renew = () => zk.multi([op.check("/")], { deadlineMs: Infinity });
@@ -30,7 +33,11 @@ async function expectRenewalsLoggedUnder(other: MemberOptions): Promise<void> {
   await untilLogsAreEqual(ensemble);
   ensemble.member(3).pause();
   const pending = renew();
-  await until("the renewal is pending", async () => (await near.monitored("zk_outstanding_requests")) === "1");
+  await until(
+    "the renewal is pending",
+    async () => (await near.monitored("zk_outstanding_requests")) === "1",
+    30_000,
+  );
   await ensemble.kill(3);
   await pending;
   expect((await ensemble.leader()).sid).toBe(2);

@@ -76,7 +76,10 @@ const command: fc.Arbitrary<Command> = fc.oneof(
     arbitrary: fc.record({
       kind: fc.constant("multi" as const),
       session,
-      parts: fc.array(part, { maxLength: 4 }),
+      // The model gives every multi a txn, but a single check of any version may be a renewal, which has none.
+      parts: fc
+        .array(part, { maxLength: 4 })
+        .filter(([first, second]) => second !== undefined || first?.kind !== "check" || first.version !== -1),
     }),
   },
   {

@@ -129,6 +129,17 @@ export function multi(...parts: WireRequest[]): WireRequest {
   return batch(14, "multi", parts);
 }
 
+/**
+ * Repeats a single check of any version, and leaves other parts as they are. From a session with an ephemeral znode that
+ * check would be a renewal, which takes a zxid only on Apache.
+ */
+export function neverRenewal<Part extends WireRequest>(parts: readonly Part[]): readonly Part[] {
+  const [only] = parts;
+  const isRenewal =
+    parts.length === 1 && only!.op === 13 && only!.body.readInt32BE(only!.body.length - 4) === -1;
+  return isRenewal ? [only!, only!] : parts;
+}
+
 export function multiRead(...parts: WireRequest[]): WireRequest {
   return batch(22, "multiRead", parts);
 }
