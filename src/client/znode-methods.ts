@@ -16,6 +16,7 @@ import {
   type ZnodeIdentity,
 } from "../protocol/children-scan.ts";
 import { isCode } from "../protocol/is-code.ts";
+import { LIST_STATS } from "../protocol/operations/bulk/reads.ts";
 import type { ACL, Stat } from "../protocol/records/data.ts";
 import type { Zxid } from "../protocol/zxid.ts";
 import * as bulk from "./bulk/bulk-calls.ts";
@@ -346,7 +347,7 @@ export abstract class ZnodeMethods extends SessionMethods {
   }
 
   /** @internal Lists the children with their Stats. Resolves with undefined if one request cannot do that. */
-  async childrenWithStats(
+  async [LIST_STATS](
     path: string,
     options: CallOptions,
   ): Promise<readonly { readonly name: string; readonly stat: Stat }[] | undefined> {

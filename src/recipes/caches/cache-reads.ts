@@ -2,6 +2,7 @@ import { batches } from "../../base/batches.ts";
 import { inParallel, readAhead } from "../../base/concurrency.ts";
 import type { Client, GetResult, Stat } from "../../client/index.ts";
 import { ignoreCode, isCode } from "../../protocol/is-code.ts";
+import { LIST_STATS } from "../../protocol/operations/bulk/reads.ts";
 import { childOf } from "../../protocol/path.ts";
 import type { Deadline } from "../shared/deadline.ts";
 import { retryAcrossSessions } from "../shared/retry.ts";
@@ -87,7 +88,7 @@ export async function loadChildren(
   try {
     // One unreadable child fails both of these calls, whereas the reads after them have a result for each child.
     if (listsStats) {
-      const list = () => client.childrenWithStats(path, deadline.options);
+      const list = () => client[LIST_STATS](path, deadline.options);
       const listed = await retryAcrossSessions(client, list, deadline);
       if (listed !== undefined) {
         const paths = listed.map(({ name }) => childOf(path, name));

@@ -119,6 +119,12 @@ export const listWithData = {
   read: readListWithData,
 } as const satisfies Operation;
 
+/**
+ * The key of the client's internal method for a {@link listWithData} without the data. It is registered, because a
+ * cache may get its client from another copy of this package.
+ */
+export const LIST_STATS: unique symbol = Symbol.for("menagerie.listStats");
+
 /** Lists the full paths of a znode's descendants, level by level. */
 export const listRecursive = {
   ...LIST,
