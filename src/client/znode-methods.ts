@@ -16,6 +16,7 @@ import {
   type ZnodeIdentity,
 } from "../protocol/children-scan.ts";
 import { isCode } from "../protocol/is-code.ts";
+import { LIST_STATS } from "../protocol/operations/bulk/reads.ts";
 import type { ACL, Stat } from "../protocol/records/data.ts";
 import type { Zxid } from "../protocol/zxid.ts";
 import * as bulk from "./bulk/bulk-calls.ts";
@@ -26,7 +27,7 @@ import type {
   DeleteAllOptions,
   PageOptions,
 } from "./bulk/bulk-options.ts";
-import { listMany } from "./bulk/bulk-reads.ts";
+import { listAtOnce, listMany } from "./bulk/bulk-reads.ts";
 import { deleteUnchanged, multiIfUnchanged, scanChildren, setIfUnchanged } from "./bulk/scan-calls.ts";
 import { ServerOffer } from "./bulk/server-offer.ts";
 import type { CallContext } from "./call-context.ts";
@@ -343,6 +344,14 @@ export abstract class ZnodeMethods extends SessionMethods {
    */
   getMany(paths: readonly string[], options?: CallOptions): Promise<ReadResult<GetOp>[]> {
     return rejectSurplus("getMany", arguments, 2) ?? bulk.getMany(this.#context, paths, options);
+  }
+
+  /** @internal Lists the children with their Stats. Resolves with undefined if one request cannot do that. */
+  async [LIST_STATS](
+    path: string,
+    options: CallOptions,
+  ): Promise<readonly { readonly name: string; readonly stat: Stat }[] | undefined> {
+    return (await listAtOnce(this.#context, path, false, options))?.children;
   }
 
   /** @internal */
