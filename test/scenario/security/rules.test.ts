@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { backup } from "../../../src/admin/http/commands/backup.ts";
 import { addRule } from "../../../src/actions/rules.ts";
+import { backup } from "../../../src/admin/http/commands/backup.ts";
 import { CREATOR_ACL, connect, OPEN_ACL } from "../../../src/client/index.ts";
 import { sendFourLetterWord } from "../../../src/transport/dialling/four-letter-client.ts";
 import { runMenagerie } from "../../support/cli/run-menagerie.ts";
@@ -219,10 +219,17 @@ test("a restore keeps the present rules, and adds those of another ensemble's ba
 
 test("a removed read= rule returns with its subtree, and a leader that would drop it gets no restore", async () => {
   await using server = await startWithDashboard();
-  const run = (line: string) => runMenagerie([...line.split(" "), "--server", server.address], { variables: AUTH });
+  const run = (line: string) =>
+    runMenagerie([...line.split(" "), "--server", server.address], { variables: AUTH });
   const backups = join(temporaryDirectory("rules"), "backups");
   await initAdmin(server.address);
-  for (const line of ["create /app", "rule add subtree /app read=sasl:app", `backup ${backups}`, "delete /app", "rule remove 0"])
+  for (const line of [
+    "create /app",
+    "rule add subtree /app read=sasl:app",
+    `backup ${backups}`,
+    "delete /app",
+    "rule remove 0",
+  ])
     expect(await run(line), line).toMatchObject({ code: 0 });
 
   const { run: current } = backup;

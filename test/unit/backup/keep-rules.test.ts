@@ -71,7 +71,10 @@ function preview(current: DataTree, restored: DataTree): string {
   return lines.join("\n");
 }
 
-const adminWith = (hash: string) => [{ perms: 31, id: { scheme: "digest", id: `root:${hash}` } }, { perms: 1, id: { scheme: "world", id: "anyone" } }];
+const adminWith = (hash: string) => [
+  { perms: 31, id: { scheme: "digest", id: `root:${hash}` } },
+  { perms: 1, id: { scheme: "world", id: "anyone" } },
+];
 
 test.each([
   [

@@ -57,7 +57,9 @@ function previewRootAcl(current: Database, restored: Database, { print, warn }: 
 }
 
 function maskedText(acl: readonly ACL[]): string {
-  return maskAcl(acl).map((entry) => aclToText([entry])).join(",");
+  return maskAcl(acl)
+    .map((entry) => aclToText([entry]))
+    .join(",");
 }
 
 function rootAclOf({ tree }: Database): readonly ACL[] {
