@@ -4,6 +4,7 @@ import { filesFrom } from "../../src/storage/log/log-reader.ts";
 import { type Feature, type FeatureContext, pick } from "../features/feature.ts";
 import { DATA_DIRECTORY, dataFileNames, LOG_DIRECTORY } from "../observe/durable-view.ts";
 import type { VirtualMember } from "../virtual/virtual-member.ts";
+import { markedLog, olderLog } from "./log-end.ts";
 import { damageRecord, flipBit, recordsOf } from "./record-damage.ts";
 
 const SECTOR_BYTES = 512;
@@ -57,8 +58,9 @@ export class DiskDamage implements Feature {
     const snapshots = snapshotNames(names);
     // Older log files are not read at startup, so damage in them would have no effect.
     const log = pick(filesFrom(logNames(names), nextZxid(snapshots[0]!.zxid)), rng);
-    const kind = rng.below(8);
+    const kind = rng.below(11);
     const logDirectory = this.#context.shape.hasLogDirectory ? LOG_DIRECTORY : DATA_DIRECTORY;
+    if (kind > 7) return this.#loseLogEnd(member, logDirectory, kind > 8);
     if (kind > 1) {
       if (log === undefined) return undefined;
       const later = logNames(names).filter(({ zxid }) => zxid > log.zxid);
@@ -103,13 +105,27 @@ export class DiskDamage implements Feature {
     return what;
   }
 
-  #replace({ sid, disk }: VirtualMember, path: string, bytes: Uint8Array): void {
+  /** No peer can tell which records a log has lost at its end, so only a leader's snapshot repairs that. */
+  #loseLogEnd(member: VirtualMember, logDirectory: string, prefersOlder: boolean): string | undefined {
+    const { world } = this.#context;
+    const name = markedLog(member.disk);
+    if (name === undefined || !this.#isQuorumLeft(member.sid)) return undefined;
+    const isOlder = prefersOlder && logDirectory === LOG_DIRECTORY;
+    const older = isOlder ? olderLog(member.disk, world.durable(member.sid).current!) : undefined;
+    world.damaged(member.sid);
+    this.#replace(member, logDirectory + name, older);
+    return older === undefined ? "a missing newest log" : "an older log volume";
+  }
+
+  /** @param bytes the new content, or undefined to delete the file */
+  #replace({ sid, disk }: VirtualMember, path: string, bytes: Uint8Array | undefined): void {
     const originals = this.#originals.get(sid) ?? new Map<string, Uint8Array>();
     // A log that was damaged earlier has been repaired and may have changed. A snapshot may still be damaged.
     for (const earlier of originals.keys()) if (earlier.includes("/log.")) originals.delete(earlier);
     if (!originals.has(path)) originals.set(path, disk.get(path)!);
     this.#originals.set(sid, originals);
-    disk.put(path, bytes);
+    if (bytes === undefined) disk.delete(path);
+    else disk.put(path, bytes);
   }
 
   #putBack(member: VirtualMember): void {
@@ -119,8 +135,8 @@ export class DiskDamage implements Feature {
     member.powerFailed("lost");
     const disk = world.durable(member.sid);
     for (const [path, bytes] of this.#originals.get(member.sid) ?? []) {
-      const isStale = path.includes("/log.") && !disk.isFrozen;
-      if (!isStale && member.disk.get(path) !== undefined) member.disk.put(path, bytes);
+      const isNeeded = path.includes("/log.") ? disk.isFrozen : member.disk.get(path) !== undefined;
+      if (isNeeded) member.disk.put(path, bytes);
     }
     world.putBack(member.sid);
     if (member.isWanted) member.start();

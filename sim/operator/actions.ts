@@ -119,6 +119,7 @@ async function standaloneInterlude({ site, rng }: Scene): Promise<void> {
   await site.settle();
   await site.write();
   member.configure(config.replace(/^(server\.|standaloneEnabled).*$/gm, "").concat("\nclientPort=2181"));
+  await site.confirmStandalone(member);
   member.start();
   for (let count = 1 + rng.below(3); count > 0; count--) await site.create([member]);
   member.kill();

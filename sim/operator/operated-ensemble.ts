@@ -1,4 +1,5 @@
 import { invariant } from "../../src/base/invariant.ts";
+import { COMMITTED } from "../../src/storage/directory/safety-record.ts";
 import { ScriptedCluster } from "../damage/scripted-cluster.ts";
 import { DATA_DIRECTORY } from "../observe/durable-view.ts";
 import { dataOf, type Files, filesOf } from "../recovery/timeline.ts";
@@ -51,6 +52,12 @@ export class OperatedEnsemble {
     this.#stored.delete(member);
     this.outsiders.delete(member);
     this.#checkKept(member);
+  }
+
+  /** Takes the step with which an operator confirms that a stopped member is to run alone. */
+  async confirmStandalone(member: VirtualMember): Promise<void> {
+    if (this.files(member).has(COMMITTED))
+      await this.cluster.clock.runUntil(member.disk.remove(DATA_DIRECTORY + COMMITTED));
   }
 
   /** Returns a new path, whose data can be searched for in files. */

@@ -186,6 +186,13 @@ export class VirtualDisk implements Disk {
     this.#adopt(path, new VirtualFile(SparseBytes.from(bytes)));
   }
 
+  /** Removes a file durably, as an operator does while the server is off. */
+  delete(path: string): void {
+    this.#names.delete(path);
+    this.#durableNames.delete(path);
+    this.#durableNamesVersion++;
+  }
+
   /** Returns the file's current contents, synced or not, or undefined if it does not exist. */
   get(path: string): Uint8Array | undefined {
     return this.#names.get(path)?.toBytes();

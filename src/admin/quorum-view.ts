@@ -73,6 +73,8 @@ export interface QuorumStatus {
   readonly isJoining?: boolean;
   /** Set while this member is halted or stays out. */
   readonly safety?: SafetyStatus | undefined;
+  /** True while its data is damaged, and it waits for a repair. */
+  readonly isDamaged?: boolean;
   /** The sets of txns that it has set aside, that may have been acknowledged, and that wait for an operator. */
   readonly doubtfulSets?: number;
   /** On the leader: the absent voters that may have writes which its quorum has lost. */

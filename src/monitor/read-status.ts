@@ -26,7 +26,7 @@ interface ServerStats {
 const USED = new RegExp(
   "^(znode_count|watch_count|ephemerals_count|approximate_data_size|num_alive_connections|outstanding_requests|" +
     "avg_latency|uptime|synced_followers|quorum_size|digest_mismatches_count|(open|max)_file_descriptor_count|" +
-    "rule_count|set_aside_doubtful|connection_request_count|p99_propagation_latency|(cnt|p50|p95|p99)_(read|update)latency|" +
+    "rule_count|set_aside_doubtful|data_damaged|connection_request_count|p99_propagation_latency|(cnt|p50|p95|p99)_(read|update)latency|" +
     "(\\d+|quorum)_round_trip_ms|" +
     "backup_last_success_time|history_start_time|\\w+_expiry_time|(cnt|sum|avg|max)_(fsynctime|snapshottime|jvm_pause_time_ms))$",
 );

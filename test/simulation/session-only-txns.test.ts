@@ -64,6 +64,7 @@ class Site extends OperatedEnsemble {
     const config = Buffer.from(member.disk.get(CONFIG_FILE)!).toString();
     for (const each of this.members) each.kill();
     member.configure(config.replace(/^(server\.|standaloneEnabled).*$/gm, "").concat("\nclientPort=2181"));
+    await this.confirmStandalone(member);
     member.start();
     await work();
     member.kill();

@@ -17,7 +17,8 @@ export function* mntr(view: AdminView): WordResponse {
   }
 }
 
-/** The lines of a member that is halted or stays out. */
+/** The lines of a member that is halted, stays out or is damaged. */
 export function mntrSafety(view: AdminView): WordResponse {
-  return safetyMetrics(view.quorum()?.safety);
+  const quorum = view.quorum();
+  return safetyMetrics(quorum?.safety, quorum?.isDamaged);
 }

@@ -20,11 +20,11 @@ export function* stat(view: AdminView): WordResponse {
   yield* numbers(view);
 }
 
-/** The lines of a member that is halted, stays out or doubts its txns. Only `srvr` is allowed by default. */
+/** The lines of a member that is halted, stays out, is damaged or doubts its txns. Only `srvr` is allowed by default. */
 export function srvrSafety(view: AdminView): WordResponse {
   const quorum = view.quorum();
   return [
-    ...safetyLines(quorum?.safety, quorum?.doubtfulSets),
+    ...safetyLines(quorum?.safety, quorum?.doubtfulSets, quorum?.isDamaged),
     ...unverifiedVoterLines(quorum?.unverifiedVoters),
   ];
 }

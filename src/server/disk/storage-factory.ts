@@ -5,6 +5,7 @@ import { fixedBudget } from "../../core/memory/memory-budget.ts";
 import { Database, type DatabaseOptions } from "../../core/tree/database.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
 import type { DataDirectory } from "../../storage/directory/data-directory.ts";
+import { markLog } from "../../storage/directory/log-mark.ts";
 import { GroupCommit } from "../../storage/log/group-commit.ts";
 import { type LogTail, TxnLog } from "../../storage/log/txn-log.ts";
 import { type Recovered, recover } from "../../storage/recovery/recovery.ts";
@@ -144,6 +145,10 @@ export class StorageFactory {
       fileBytesMax: storage.logSizeLimitBytes,
       isSynced: storage.syncsLog,
       syncWarningMs: storage.fsyncWarningThresholdMs,
+      onFileStarted: (first) =>
+        markLog(this.#ports.disk, directory, first).catch(({ message }: Error) =>
+          log.warn({}, `the newest log file cannot be recorded, so its loss would go unnoticed: ${message}`),
+        ),
       onSync: (elapsedMs) => {
         this.#observer.synced(elapsedMs);
         this.recentSyncs.add(elapsedMs);

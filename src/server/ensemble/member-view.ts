@@ -33,6 +33,7 @@ export interface MemberViewDeps {
     | "view"
     | "peerStats"
     | "safety"
+    | "isDamaged"
     | "lineage"
   >;
   readonly config: Pick<Config["ensemble"], "initLimitTicks" | "syncLimitTicks" | "membership">;
@@ -159,6 +160,10 @@ export class MemberView implements QuorumStatus {
 
   get doubtfulSets(): number {
     return this.#deps.doubtfulSets?.() ?? 0;
+  }
+
+  get isDamaged(): boolean {
+    return this.#deps.peer.isDamaged;
   }
 
   get safety(): SafetyStatus | undefined {

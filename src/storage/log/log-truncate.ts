@@ -9,6 +9,7 @@ import {
   snapshotNames,
   TEMPORARY_SUFFIX,
 } from "../directory/file-names.ts";
+import { lowerLogMark } from "../directory/log-mark.ts";
 import { isOutOfSpace, unlessMissing } from "../disk-errors.ts";
 import {
   copyBytes,
@@ -114,6 +115,7 @@ export async function truncateLog(options: TruncateOptions): Promise<void> {
   const removeRecords = async (): Promise<void> => {
     for (const { name } of newer) await disk.remove(pathIn(snapDir, name)).catch(unlessMissing);
     if (newer.length > 0) await disk.syncDirectory(snapDir);
+    await lowerLogMark(disk, directory, plan.empty);
     for (const name of plan.empty) {
       await disk.remove(pathIn(logDir, name)).catch(unlessMissing);
       await disk.syncDirectory(logDir);

@@ -38,6 +38,8 @@ export interface TxnLogOptions {
   readonly onSlowSync?: (elapsedMs: number, bytes: number, file: string) => void;
   /** Called after each write reached the disk: for the fsync metric. */
   readonly onSync?: (elapsedMs: number, bytes: number) => void;
+  /** Called after the first write to a file, one call at a time. Only `close` waits for it, and it must not reject. */
+  readonly onFileStarted?: (first: Zxid) => Promise<void>;
 }
 
 interface Waiter {
@@ -64,6 +66,9 @@ export class TxnLog {
   /** Empty batches kept for reuse, so that one can be filled while another is being written. */
   readonly #spares: LogBatch[] = [];
   #waiters: Waiter[] = [];
+  /** The first zxid of the newest file, and the last of the calls of `onFileStarted`. */
+  #newestFile: Zxid | undefined;
+  #announced: Promise<void> | undefined;
   #isTailCleared = false;
   #isRollDue = true;
   #isWriting = false;
@@ -143,6 +148,7 @@ export class TxnLog {
     } finally {
       const file = this.#file;
       this.#file = undefined;
+      if (this.#announced !== undefined) await this.#announced;
       await file?.close();
     }
   }
@@ -175,9 +181,17 @@ export class TxnLog {
     const started = clock.now().elapsedMs;
     await file.write(batch);
     const ended = clock.now().elapsedMs;
+    if (batch.startsFile && this.#options.onFileStarted) this.#announced = this.#announce(batch.firstZxid);
     this.#options.groupCommit?.wrote(batch.records, started, ended);
     this.#report(ended - started, batch.bytes, file.path);
     if (this.#fileBytesMax > 0 && file.size > this.#fileBytesMax) this.#rollAfterLimit();
+  }
+
+  /** Files may begin faster than they are announced, so one that is no longer the newest is skipped. */
+  async #announce(first: Zxid): Promise<void> {
+    this.#newestFile = first;
+    await this.#announced;
+    if (first === this.#newestFile) await this.#options.onFileStarted?.(first);
   }
 
   async #startFile(zxid: Zxid): Promise<void> {

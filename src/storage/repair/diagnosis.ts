@@ -14,6 +14,11 @@ export interface Damage {
   readonly log?: { readonly path: string; readonly isGapBefore: boolean; readonly after?: Zxid | undefined };
   /** Set if a power failure could have left the same bytes. It explains how to drop them. */
   readonly tornTail?: LogTail;
+  /**
+   * Set if the log lacks its end. It is `lost` if the newest file is gone, and `short` if that file ends before a change
+   * that the member has recorded as committed.
+   */
+  readonly logEnd?: "lost" | "short";
 }
 
 /** The outcome of a recovery. A server without peers continues with `recovered` in spite of `damage`. */

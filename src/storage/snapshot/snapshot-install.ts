@@ -2,6 +2,7 @@ import { ZXID_ZERO, type Zxid } from "../../protocol/zxid.ts";
 import { allFinished } from "../directory/atomic-file.ts";
 import { settleNames } from "../directory/data-directory.ts";
 import { installNames, logNames, pathIn, snapshotName, snapshotNames } from "../directory/file-names.ts";
+import { unmarkLog } from "../directory/log-mark.ts";
 import { unlessMissing } from "../disk-errors.ts";
 import { type Drop, listSets, type ServerFiles, SetAside, UNKNOWN_DROP } from "../set-aside/set-aside.ts";
 import { type SetFiles, setName, setsIn } from "../set-aside/set-names.ts";
@@ -66,6 +67,7 @@ export async function completeInstall(options: CompleteInstallOptions): Promise<
   // If a killed process began this install, a power failure could otherwise lose the snapshot after the log has been
   // moved, or bring the log back after the snapshot has its final name.
   if (!options.isFlushed) await settleNames(disk, directory);
+  await unmarkLog(disk, directory);
   await setOldFilesAside(options);
   await disk.rename(pathIn(snapDir, name), pathIn(snapDir, snapshotName(zxid, compression)));
   await disk.syncDirectory(snapDir);

@@ -14,6 +14,7 @@ import {
   snapshotName,
   snapshotNames,
 } from "../../storage/directory/file-names.ts";
+import { LOG_MARK } from "../../storage/directory/log-mark.ts";
 import { SetAside } from "../../storage/set-aside/set-aside.ts";
 
 const EPOCH_FILES = ["acceptedEpoch", "currentEpoch"];
@@ -38,7 +39,7 @@ export class MemberFiles {
   /** Makes `seed` the only data, and returns the path of its snapshot. A standalone server gets no epoch files. */
   async install(seed: Database, isMember: boolean): Promise<string> {
     const disk = this.#disk;
-    const { snapDir, logDir } = this.#directory;
+    const { snapDir } = this.#directory;
     const name = snapshotName(seed.lastProcessedZxid, "");
     const epochs = new EpochFiles(disk, snapDir);
     await settleNames(disk, this.#directory);
@@ -50,7 +51,7 @@ export class MemberFiles {
     await writeAtomically(disk, snapDir, name, (file) => writeChunks(file, encodeSnapshot(seed)));
     const names = (await disk.list(snapDir)).filter((other) => other !== name);
     await this.#set.moveInOrder(namesOf(installNames(names)));
-    await this.#set.moveInOrder(namesOf(logNames(await disk.list(logDir))));
+    await this.#setLogsAside(names);
     await this.#set.moveInOrder(namesOf(snapshotNames(names)));
     await this.#set.moveInOrder(names.filter((other) => isSafetyState(other) || other === AWAITING_LEADER));
     if (isMember) await epochs.writeCurrent(epochOf(seed.lastProcessedZxid));
@@ -65,22 +66,28 @@ export class MemberFiles {
    */
   async discard(keepsAcceptedEpoch: boolean): Promise<void> {
     const disk = this.#disk;
-    const { snapDir, logDir } = this.#directory;
+    const { snapDir } = this.#directory;
     await settleNames(disk, this.#directory);
     await writeAtomically(disk, snapDir, AWAITING_LEADER, new Uint8Array(0));
     const names = await disk.list(snapDir);
     // Oldest first, and snapshots before logs: a snapshot without its log would pass for complete data.
     await this.#set.moveInOrder(namesOf(snapshotNames(names)).reverse());
-    await this.#set.moveInOrder(namesOf(logNames(await disk.list(logDir))));
+    await this.#setLogsAside(names);
     await this.#set.moveInOrder(namesOf(installNames(names)));
     const epochFiles = keepsAcceptedEpoch ? ["currentEpoch"] : EPOCH_FILES;
     await this.#set.moveInOrder(names.filter((name) => isSafetyState(name) || epochFiles.includes(name)));
+  }
+
+  /** The mark of the newest log goes first. Otherwise a crash would leave files that report a lost log. */
+  async #setLogsAside(snapDirNames: readonly string[]): Promise<void> {
+    await this.#set.moveInOrder(snapDirNames.filter((name) => name === LOG_MARK));
+    await this.#set.moveInOrder(namesOf(logNames(await this.#disk.list(this.#directory.logDir))));
   }
 }
 
 /** Whether a server has stored in this file why it must not vote or serve. The operator's choice supersedes that. */
 function isSafetyState(name: string): boolean {
-  return name.startsWith("safety.");
+  return name.startsWith("safety.") && name !== LOG_MARK;
 }
 
 function namesOf(files: readonly { readonly name: string }[]): string[] {

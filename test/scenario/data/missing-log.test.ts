@@ -71,7 +71,6 @@ describe("a standalone server with a dataLogDir", () => {
     await expect(served({ dataDir })).rejects.toThrow("correct dataLogDir");
     cpSync(join(dataLogDir, "version-2"), join(dataDir, "version-2"), { recursive: true });
     expect(await served({ dataDir })).toBe(COUNT);
-    expect(readdirSync(join(dataDir, "version-2"))).not.toContain("safety.log-elsewhere");
   });
 
   it("serves a restored backup, and a snapshot that was copied in", async () => {
@@ -156,6 +155,10 @@ describe("members with a dataLogDir", () => {
       true,
       true,
     ]);
+    const addresses = ensemble.ids.map((id) => `127.0.0.1:${ensemble.member(id).clientPort}`);
+    const doctor = (await runMenagerie(["doctor", "--server", addresses.join(",")])).out.replace(/\s+/g, " ");
+    for (const address of addresses) expect(doctor).toContain(`${address} has damaged data`);
+    expect(doctor).not.toMatch(/Start more|election ports/);
     await stop();
     for (const id of ensemble.ids) {
       rmSync(logOf(id), { recursive: true });

@@ -1,5 +1,5 @@
 import type { AdminView } from "../../admin-view.ts";
-import { safetyFields } from "../../safety-report.ts";
+import { damageFields, safetyFields } from "../../safety-report.ts";
 import { diagnosticCommand } from "../command.ts";
 import { Decimal, type JsonValue } from "../json.ts";
 
@@ -15,6 +15,7 @@ function* monitorFields(view: AdminView): Iterable<readonly [string, JsonValue]>
     yield ["peer_state", quorum.peerState];
     if (quorum.observerMasterId !== null) yield ["observer_master_id", quorum.observerMasterId];
     yield* safetyFields(quorum.safety);
+    yield* damageFields(quorum.isDamaged);
   }
   for (const { name, value, isDecimal } of view.monitorValues())
     yield [name, isDecimal ? new Decimal(value) : value];

@@ -6,6 +6,7 @@ import type { DataDirectory } from "../../../storage/directory/data-directory.ts
 import { EpochFiles } from "../../../storage/directory/epoch-files.ts";
 import { openEpochs } from "../../../storage/directory/epoch-rules.ts";
 import { logName } from "../../../storage/directory/file-names.ts";
+import { lowerLogMark, updateLogMark } from "../../../storage/directory/log-mark.ts";
 import { clearLogTail } from "../../../storage/log/log-tail-repair.ts";
 import type { Recovered } from "../../../storage/recovery/recovery.ts";
 import { DamagedFiles } from "../../../storage/repair/damaged-files.ts";
@@ -21,6 +22,8 @@ import { SafetyFiles } from "../safety/safety-files.ts";
 import type { SuspectedLoss } from "./resume-rule.ts";
 
 const REPAIRED = "repaired the log with txns from other servers";
+const NO_DIGEST = "no voter has a matching digest or the txns that seem to be missing";
+const NO_QUORUM = "all voters run, and the intact ones cannot supply the end of this log";
 const MANUAL = "See docs/guides/recovery.md";
 /** If at most this many bytes follow zeroed sectors, a write cache that ignores flushes can explain them. */
 const LOST_FLUSH_BYTES_MAX = 32 * 1024;
@@ -52,11 +55,19 @@ export class DataRepair {
   readonly #files: DataFiles;
   readonly #epochs: EpochFiles;
   readonly #log: Log;
+  readonly #findLogLoss: ((lastZxid: Zxid) => Promise<Damage | undefined>) | undefined;
   #damage: Damage | undefined;
   #onDamage: (() => void) | undefined;
   #timeline: Timeline | undefined;
 
-  constructor(storageFactory: StorageFactory, directory: DataDirectory, { disk, clock, log }: HostPorts) {
+  /** @param findLogLoss examines the end of the log, which a hole has kept the start from reaching */
+  constructor(
+    storageFactory: StorageFactory,
+    directory: DataDirectory,
+    { disk, clock, log }: HostPorts,
+    findLogLoss?: (lastZxid: Zxid) => Promise<Damage | undefined>,
+  ) {
+    this.#findLogLoss = findLogLoss;
     this.#storageFactory = storageFactory;
     this.#files = { disk, directory, recordBytesMax: storageFactory.recordBytesMax };
     this.#epochs = new EpochFiles(disk, directory.snapDir);
@@ -108,10 +119,11 @@ export class DataRepair {
    * @param committed the commit record, or undefined if the member has none that is up to date
    */
   #assess(damage: Damage, hole: LogHole | undefined, extent: LogExtent, committed: Zxid | undefined): void {
-    const { tornTail, suspectAfter } = damage;
+    const { tornTail, suspectAfter, logEnd } = damage;
     const { lastZxid, isExact } = extent;
-    this.extent = { lastZxid, isExact: isExact && !tornTail && (committed ?? ZXID_ZERO) <= lastZxid };
-    this.suspectedLoss = suspectAfter === undefined ? undefined : "digest";
+    const hasEnd = !tornTail && logEnd === undefined && (committed ?? ZXID_ZERO) <= lastZxid;
+    this.extent = { lastZxid, isExact: isExact && hasEnd };
+    this.suspectedLoss = logEnd === "short" ? "short" : suspectAfter === undefined ? undefined : "digest";
     if (tornTail === undefined) return;
     const isSmall = hole !== undefined && hole.usedBytes <= LOST_FLUSH_BYTES_MAX;
     const isCommitted = committed !== undefined && committed > tornTail.lastZxid;
@@ -133,15 +145,22 @@ export class DataRepair {
     if (!this.isReady) return this.#noData();
     // If only the tree digest has suggested a loss and no records have arrived, no file changes. The recovery then
     // finds the same mismatch again, which is tolerated. Any other damage begins a new repair.
-    const tolerated = this.filling?.result === undefined ? this.#damage?.suspectAfter : undefined;
-    if (tolerated === undefined) await this.#repairLogFile();
-    const { directory } = this.#files;
+    const isFilled = this.filling?.result !== undefined;
+    const tolerated = isFilled ? undefined : this.#damage?.suspectAfter;
+    const isShort = this.suspectedLoss === "short";
+    if (tolerated === undefined && !isShort) await this.#repairLogFile();
+    const { disk, directory } = this.#files;
     const { recovered, damage } = await diagnose(this.#storageFactory.recover(directory));
     const isTolerated = tolerated !== undefined && damage?.suspectAfter === tolerated;
     if (damage !== undefined && !isTolerated) return await this.begin(damage);
-    const { current } = await openEpochs(this.#epochs, directory.snapDir, recovered!.lastZxid);
-    if (isTolerated) await this.#continueUnrepaired();
-    else await this.#finish(`its log is intact up to ${zxidText(recovered!.lastZxid)}`);
+    const { lastZxid, logTail } = recovered!;
+    const loss = isFilled ? await this.#findLogLoss?.(lastZxid) : undefined;
+    if (loss !== undefined) return await this.begin(loss);
+    const { current } = await openEpochs(this.#epochs, directory.snapDir, lastZxid);
+    await updateLogMark(disk, directory, logTail.empty);
+    if (isTolerated) await this.#continueUnrepaired(NO_DIGEST, "Compare it with the others");
+    else if (isShort) await this.#continueUnrepaired(NO_QUORUM, "Writes that no voter's log has are lost");
+    else await this.#finish(`its log is intact up to ${zxidText(lastZxid)}`);
     return { ...recovered!, repairedEpoch: current };
   }
 
@@ -152,7 +171,10 @@ export class DataRepair {
 
   /** Logs that the member is still waiting. @param silent the voters from which it has not heard */
   remind(silent: readonly number[]): void {
-    const advice = silent.length === 0 ? "" : ` Start or reconnect server ${silent.join(" and ")}.`;
+    const resumes =
+      this.suspectedLoss === "short" ? " It also resumes once all voters run with their logs." : "";
+    const advice =
+      resumes + (silent.length === 0 ? "" : ` Start or reconnect server ${silent.join(" and ")}.`);
     this.#log.error(
       {},
       `the data of this server is still damaged: ${this.#damage?.finding} It needs a server that has the lost ` +
@@ -179,19 +201,21 @@ export class DataRepair {
     await this.damagedFiles.keepCopy(hole.file.name);
     // The log is cut now, and not at the next append. The member is about to vote without the txns behind the zeros, so
     // they must not reappear after a crash.
-    await clearLogTail(this.#files.disk, this.#files.directory.logDir, this.#damage!.tornTail!);
+    const { disk, directory } = this.#files;
+    const tail = this.#damage!.tornTail!;
+    await lowerLogMark(disk, directory, tail.empty);
+    await clearLogTail(disk, directory.logDir, tail);
     this.#log.warn(
       place,
       "no server can fill the zeroed sectors: the log is cut there, as after a power failure",
     );
   }
 
-  async #continueUnrepaired(): Promise<void> {
+  async #continueUnrepaired(reason: string, advice: string): Promise<void> {
     await this.#epochs.unfence();
     this.#damage = undefined;
-    const text =
-      "no voter has a matching digest or the txns that seem to be missing, so this server goes on with the data that it has";
-    this.#log.error({}, `${text}. Compare it with the others. ${MANUAL}`);
+    const text = `${reason}, so this server goes on with the data that it has`;
+    this.#log.error({}, `${text}. ${advice}. ${MANUAL}`);
     this.#timeline?.add("start", "warn", `The data is not repaired: ${text}`);
   }
 

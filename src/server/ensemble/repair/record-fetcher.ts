@@ -119,6 +119,8 @@ export class RecordFetcher {
     this.#idleTicks++;
     this.#resumeTicks = when === "no" ? 0 : this.#resumeTicks + 1;
     if (this.#resumeTicks >= (when === "soon" ? FETCH_TICKS : initLimitTicks)) this.repair.isResuming = true;
+    // A member that is joining a leader does not resume at once. By the time that it could, a voter may have stopped.
+    else if (when === "no" && suspectedLoss === "short") this.repair.isResuming = false;
     if (this.repair.isReady) {
       step({ kind: "repairReady" });
       return;

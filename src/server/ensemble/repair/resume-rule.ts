@@ -7,9 +7,10 @@ import type { Zxid } from "../../../protocol/zxid.ts";
  * - `lost-flush`: some are known to be committed, but there are as few as a volatile write cache loses.
  * - `zeroed`: more committed txns follow the zeros, as after a bad sector or in a copy of a running server.
  * - `unknown`: as many txns follow the zeros, but there is no commit record to tell whether they were committed.
+ * - `short`: the newest log file ends before a committed change, as when its volume was copied before the snapshots'.
  * - `digest`: only the tree digest suggests that txns are missing between two epochs.
  */
-export type SuspectedLoss = "torn" | "lost-flush" | "zeroed" | "unknown" | "digest";
+export type SuspectedLoss = "torn" | "lost-flush" | "zeroed" | "unknown" | "short" | "digest";
 
 /**
  * Another voter, as its last notification shows it:
@@ -72,6 +73,8 @@ export function mayResume(facts: ResumeFacts): "soon" | "late" | "no" {
   if (suspectedLoss === "lost-flush") return areAllRunning ? "soon" : "late";
   // The remaining losses may be large, so the member never resumes while a voter that could have the txns is absent.
   if (!areAllRunning) return "no";
+  // Every voter runs, none has lost its log, and the longest log goes first, so the election finds all that still exists.
+  if (suspectedLoss === "short") return "soon";
   // A digest can be wrong in every member's log. The member disregards it only if no other voter is intact.
   if (suspectedLoss === "digest") return having("intact").length === 0 ? "late" : "no";
   // The loss is `zeroed` or `unknown`. If no other voter shows any txn, there is nobody to wait for. Otherwise the

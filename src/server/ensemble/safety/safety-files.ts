@@ -12,11 +12,10 @@ import {
   COMMITTED,
   decodeSafetyRecord,
   encodeSafetyRecord,
+  LINEAGE,
   STANDALONE,
 } from "../../../storage/directory/safety-record.ts";
 import type { FileContent } from "../../../storage/directory/staged-files.ts";
-
-const LINEAGE = "safety.lineage";
 
 /**
  * The files with which a member recognises a leader that lacks acknowledged txns

@@ -35,6 +35,16 @@ export const RECOVERY_CHECKS: readonly Check<DataFacts>[] = [
     find: rejections("log-gap"),
   },
   {
+    id: "newest-log-missing",
+    level: "error",
+    when: "The newest log file that the server has written is gone.",
+    meaning: "Its writes are missing. A standalone server refuses to start, and a member needs a repair.",
+    fix:
+      "Check dataLogDir and its mount, and put the file back if you have it. Otherwise start the server: a member " +
+      "repairs itself from its peers, and a standalone server names the ways out. See docs/guides/recovery.md.",
+    find: ({ lostLog }) => lostLog,
+  },
+  {
     id: "log-zeroed",
     level: "error",
     when: "A log has zeroed sectors before intact records.",
@@ -160,7 +170,8 @@ export const RECOVERY_CHECKS: readonly Check<DataFacts>[] = [
     fix:
       "Before you start it, check dataLogDir and its mount. Make sure that no job deletes log.* as text logs. " +
       "If the logs are lost, run menagerie recover.",
-    find: ({ config, logs, logDir, snapshots }) =>
+    find: ({ config, logs, logDir, snapshots, lostLog }) =>
+      lostLog === undefined &&
       config?.ensemble.peerType === "participant" &&
       logs.length === 0 &&
       snapshots.filter(({ zxid }) => counterOf(zxid) > 0).length > 1 &&
@@ -263,12 +274,12 @@ export const RECOVERY_CHECKS: readonly Check<DataFacts>[] = [
     level: "warning",
     when: "The data is that of a member, but zoo.cfg describes a standalone server.",
     meaning:
-      "The server accepts writes alone. They conflict with those of its ensemble if it ever joins again.",
-    fix: "Restore the server lines. If it is to stay alone, delete currentEpoch and acceptedEpoch.",
-    find: ({ config, currentEpoch = 0 }) =>
+      "Alone, the server would serve another tree than its ensemble. Its writes are set aside if it ever joins again.",
+    fix: "Restore the server lines. If it is to run alone, delete safety.committed if that exists, and no other file.",
+    find: ({ config, currentEpoch = 0, isOfMember }) =>
       config?.ensemble.isDistributed === false &&
       currentEpoch > 0 &&
-      `The server was a member in epoch ${currentEpoch}.`,
+      `The server was a member in epoch ${currentEpoch}${isOfMember ? ", and refuses to start alone" : ""}.`,
   },
 ];
 

@@ -1,10 +1,12 @@
-import type { Disk } from "../../../base/ports.ts";
+import { type Disk, DiskError } from "../../../base/ports.ts";
 import type { Config } from "../../../config/config.ts";
 import { Database } from "../../../core/tree/database.ts";
 import type { Zxid } from "../../../protocol/zxid.ts";
 import type { DataDirectory } from "../../../storage/directory/data-directory.ts";
 import { EpochFiles } from "../../../storage/directory/epoch-files.ts";
 import { openEpochs } from "../../../storage/directory/epoch-rules.ts";
+import { findLostLog } from "../../../storage/directory/log-mark.ts";
+import { isMemberDirectory } from "../../../storage/directory/safety-record.ts";
 import { type Recovered, recover } from "../../../storage/recovery/recovery.ts";
 import { StartRejectedError } from "../../../storage/start-rejected-error.ts";
 import { frozenDisk } from "./frozen-disk.ts";
@@ -17,6 +19,10 @@ export interface TrialStart {
   recovered?: Recovered<Database> | undefined;
   /** The first txn after which the tree had another digest than the recorded one. */
   mismatchZxid?: Zxid;
+  /** Set if the newest log file is gone. */
+  lostLog?: string | undefined;
+  /** Whether a standalone server would refuse the directory, because a member has used it last. */
+  isOfMember?: boolean;
   currentEpoch?: number | undefined;
   acceptedEpoch?: number | undefined;
 }
@@ -47,12 +53,21 @@ export async function trialStart(
   trial.recovered = await recover({ disk, directory, createTarget, isEmptySnapshotTrusted, ...limits }).catch(
     rejected,
   );
+  // Without a configuration and without any log, the log is probably just in a directory that was not named.
+  const knowsLogDir = config !== undefined || scan.logs.length > 0 || directory.logDir !== directory.snapDir;
+  if (knowsLogDir) trial.lostLog = await findLostLog(realDisk, directory).catch(unlessUnreadable);
+  trial.isOfMember = (await isMemberDirectory(realDisk, directory.snapDir).catch(unlessUnreadable)) === true;
   const epochs = new EpochFiles(disk, directory.snapDir);
   trial.currentEpoch = await epochs.readCurrent().catch(rejected);
   trial.acceptedEpoch = await epochs.readAccepted().catch(rejected);
   if (trial.recovered !== undefined && config?.ensemble.isDistributed !== false)
     await openEpochs(epochs, directory.snapDir, trial.recovered.lastZxid).catch(rejected);
   return trial;
+}
+
+/** The scan reports files that this user cannot read. */
+function unlessUnreadable(error: unknown): undefined {
+  if (!(error instanceof DiskError)) throw error;
 }
 
 function lengthsOf({ snapshots, logs }: FileScan): Map<string, number> {

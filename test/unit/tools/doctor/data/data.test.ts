@@ -14,6 +14,9 @@ import { describe, expect, it } from "vitest";
 import { ZERO_STAT } from "../../../../../src/core/tree/system-znodes.ts";
 import { HOUR_MS } from "../../../../../src/monitor/health/units.ts";
 import { OpCode } from "../../../../../src/protocol/opcode.ts";
+import type { Zxid } from "../../../../../src/protocol/zxid.ts";
+import { LOG_MARK } from "../../../../../src/storage/directory/log-mark.ts";
+import { encodeSafetyRecord } from "../../../../../src/storage/directory/safety-record.ts";
 import { createNodeDisk } from "../../../../../src/storage/node-disk.ts";
 import { CATALOGUE } from "../../../../../src/tools/doctor/catalogue.ts";
 import { examineData } from "../../../../../src/tools/doctor/data/examine-data.ts";
@@ -58,6 +61,11 @@ const IN_FILES: Faults = {
     apply(fixture.database.tree, 9, createBody("/only-on-the-leader"));
     fixture.log(createBody("/a"));
   },
+  "newest-log-missing": (fixture) =>
+    fixture.write(
+      LOG_MARK,
+      encodeSafetyRecord((writer) => writer.writeZxid(10 as Zxid)),
+    ),
   "repair-pending": (fixture) => fixture.epochs("1 damaged", 1),
   "epoch-file-invalid": (fixture) => fixture.epochs("", 1),
   "epochs-inconsistent": (fixture) => fixture.epochs(5, 2),
