@@ -49,7 +49,7 @@ export const DISK_STATES = {
   "lagging-flipped": { condition: "damaged", after: "d", fault: [flip, "/b2"] },
   "old-log-deleted": { condition: "gap", after: "e", fault: [remove, "/b1"] },
   "old-log-shortened": { condition: "gap", after: "e", fault: [cutInside, "/c2"] },
-  "last-log-deleted": { condition: "healthy", after: "e", fault: [remove, "/d1"] },
+  "last-log-deleted": { condition: "lost", after: "e", fault: [remove, "/d1"] },
   "last-log-shortened": { condition: "healthy", after: "e", fault: [cutBefore, "/e2"] },
 } as const satisfies Record<string, DiskState>;
 

@@ -14,12 +14,13 @@ import {
  * Rule 2: whenever servers without self-repair would recover all acknowledged data, these servers do too.
  *
  * The model of such servers is Apache's election, with torn logs cut at their first hole. A damaged member fails
- * to start. Every other one votes with the txns before its first hole, unless it has `db.autocreate=false` and no data.
+ * to start, and so does one without its newest log, with which Apache can lose an acknowledged write.
+ * Every other one votes with the txns before its first hole, unless it has `db.autocreate=false` and no data.
  * The first quorum elects the highest epoch and zxid, and all later members adopt that leader's data.
  */
 export function checkNoWorse(observations: RecoveryObservations, index: number): RuleViolation | undefined {
   const diskOf = (sid: number) => observations.disks[sid - 1]!;
-  const starts = (sid: number): boolean => diskOf(sid).condition !== "damaged";
+  const starts = (sid: number): boolean => !["damaged", "lost"].includes(diskOf(sid).condition);
   const votes = (sid: number): boolean => starts(sid) && diskOf(sid).condition !== "non-voting";
   const voterSets = observations.phases
     .slice(0, index + 1)

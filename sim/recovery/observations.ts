@@ -8,8 +8,9 @@ import { isAcknowledged, isWrite } from "./timeline.ts";
  * - `torn`: the last log has zeros before intact records, as a power failure can leave them.
  * - `damaged`: a record has a wrong checksum.
  * - `gap`: an older log lacks records.
+ * - `lost`: the newest log is gone, so the member cannot tell what it has acknowledged.
  */
-export type DiskCondition = "healthy" | "empty" | "non-voting" | "torn" | "damaged" | "gap";
+export type DiskCondition = "healthy" | "empty" | "non-voting" | "torn" | "damaged" | "gap" | "lost";
 
 /** A member's disk before its first start. */
 export interface StartingDisk {

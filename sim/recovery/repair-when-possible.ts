@@ -19,6 +19,8 @@ export function checkRepairWhenPossible(
   const disks = disksOf(observations, phase.running);
   const acknowledged = acknowledgedIn(observations);
   if (disks.filter(({ condition }) => condition !== "non-voting").length < QUORUM) return undefined;
+  // No record can prove where a lost log has ended, so such a member needs a leader, and rule 2 decides.
+  if (disks.some(({ condition }) => condition === "lost")) return undefined;
   if (!acknowledged.every((id) => disks.some(({ records }) => records.includes(id)))) return undefined;
   // Once a quorum has served without some of the records there are two histories, and rule 1 decides.
   const earlier = observations.phases.slice(0, index).flatMap(({ services }) => services);

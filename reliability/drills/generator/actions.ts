@@ -142,9 +142,13 @@ export async function swapDirectories(op: Operator, a: number, b: number, withMy
   second.writeMyid(a);
 }
 
-/** Gives servers another list of servers. An empty one makes each a standalone server. */
+/** Gives servers another list of servers. An empty one makes each a standalone server, which the operator confirms. */
 export const listServers = (op: Operator, ids: number[], listed: number[]): Promise<void> =>
-  change(op, ids, ({ id }) => op.listServers(id, known(op, listed)));
+  change(op, ids, (server) => {
+    const servers = known(op, listed);
+    op.listServers(server.id, servers);
+    if (servers.length < 2) server.deleteFiles(/^safety\.committed$/);
+  });
 
 /** Adds a voter, by reconfig if that is enabled, and otherwise by a rolling restart. */
 export async function addVoter(op: Operator, id: number): Promise<void> {
