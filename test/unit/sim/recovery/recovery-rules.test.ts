@@ -94,7 +94,7 @@ describe("when a member returns with writes that a quorum lacked", () => {
   });
 
   it.each([
-    ["lagging,last-log-deleted,intact", "abcd"],
+    ["lagging,lagging,intact", "abcd"],
     ["older-copy,older-copy,intact", "ab"],
   ])("it may not drop them even if the quorum looked healthy: %s", (states, batches) => {
     expect(verdictOn(states, serving([1, 2], batches), serving(ALL, batches))).toEqual([

@@ -1,5 +1,6 @@
 import { describe, expect, it, vi } from "vitest";
 import type { InjectedFault, VirtualDisk } from "../../../../sim/virtual/virtual-disk.ts";
+import { findLostLog, markLog } from "../../../../src/storage/directory/log-mark.ts";
 import { TruncationError, truncateLog } from "../../../../src/storage/log/log-truncate.ts";
 import { SetAside, UNKNOWN_DROP } from "../../../../src/storage/set-aside/set-aside.ts";
 import { type SetState, setName } from "../../../../src/storage/set-aside/set-names.ts";
@@ -67,6 +68,21 @@ describe("truncateLog", () => {
     expect(zxidsIn(disk)).toEqual({ "log.1": range(1, 10), "log.b": range(11, 15) });
     await truncate(disk, 10);
     expect(zxidsIn(disk)).toEqual({ "log.1": range(1, 10) });
+  });
+
+  it("lowers the mark of the newest log before it removes that file", async () => {
+    const disk = diskWith({ "log.1": range(1, 10), "log.b": range(11, 20) });
+    const directories = { snapDir: DIR, logDir: DIR };
+    await markLog(disk, directories, zx(11));
+    const losses: (string | undefined)[] = [];
+    const remove = disk.remove.bind(disk);
+    disk.remove = async (path) => {
+      await remove(path);
+      losses.push(await findLostLog(disk, directories));
+    };
+    await truncate(disk, 10);
+    await disk.remove(`${DIR}/log.1`);
+    expect(losses).toEqual([undefined, expect.stringContaining("from log.1 on")]);
   });
 
   // Both cases were tried with the class of 3.8.0: it keeps the next higher record (storage-formats 2.4).
