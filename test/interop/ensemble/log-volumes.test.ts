@@ -7,7 +7,7 @@ import { logNames } from "../../../src/storage/directory/file-names.ts";
 import { decodeSafetyRecord } from "../../../src/storage/directory/safety-record.ts";
 import { EnsembleProcesses } from "../../support/ensemble/ensemble.ts";
 import { treeErrors } from "../../support/ensemble/ensemble-verdict.ts";
-import { releasedCommand } from "../../support/release/released-code.ts";
+import { releasedServer } from "../../support/release/released-code.ts";
 import type { ServerProcess } from "../../support/servers/server-process.ts";
 import { until } from "../../support/until.ts";
 import { SUBJECT } from "../support/suite.ts";
@@ -43,7 +43,7 @@ async function expectOnAll(ensemble: EnsembleProcesses, path: string): Promise<v
 
 describe.each(["apache-3.9", "0.11.0"] as const)("beside %s", (other) => {
   async function launchOther(member: ServerProcess): Promise<void> {
-    if (other === "0.11.0") return member.launch({ program: await releasedCommand("b19d27691") });
+    if (other === "0.11.0") return member.launch({ program: await releasedServer("b19d27691") });
     member.become(other);
     member.launch();
   }

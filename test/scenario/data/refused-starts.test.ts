@@ -105,7 +105,9 @@ describe("a standalone server with two log files", () => {
       "admin.serverPort": "0",
       "admin.serverAddress": "127.0.0.1",
     });
-    await using zk = await connect(`127.0.0.1:${port}`, { auth: [{ scheme: "digest", auth: "root:s3cr3t" }] });
+    await using zk = await connect(`127.0.0.1:${port}`, {
+      auth: [{ scheme: "digest", auth: "root:s3cr3t" }],
+    });
     await zk.setAcl("/", parseAcl("auth::cdrwa,world:anyone:cr"));
     const response = await fetch(`http://127.0.0.1:${server.adminPort}/commands/snapshot?streaming=false`, {
       headers: { Authorization: "digest root:s3cr3t" },

@@ -16,6 +16,11 @@ export function releasedCommand(commit: string): Promise<string> {
   return bundleOnce(commit, 'import "./src/cli/main.ts";');
 }
 
+/** Returns the path of the program behind a release's `zkServer.sh`. */
+export function releasedServer(commit: string): Promise<string> {
+  return bundleOnce(commit, 'import "./src/cli/zk-server.ts";');
+}
+
 /** Imports all exports of a release's modules, such as `client/index`. */
 export async function releasedModules<Exports>(commit: string, ...modules: string[]): Promise<Exports> {
   return import(
