@@ -32,9 +32,9 @@ function hasUnknownParts({ read, stored }: Origin): boolean {
   return stored?.fields?.keys().some((name) => read.fields?.has(name) === false) === true;
 }
 
-/** Whether the function gets another value than the stored primitive. A number's digits do not count. */
-function isAltered({ place, read, stored }: Origin): boolean {
-  if (place.length === 0 || stored === undefined || stored.fields || stored.elements) return false;
+/** Whether the function gets another value than the stored one, as a whole. A number's digits do not count. */
+function isAltered({ place, read, stored, parts }: Origin): boolean {
+  if (place.length === 0 || stored === undefined || parts !== undefined) return false;
   return stored.print !== read.print && Number(stored.print) !== Number.parseFloat(read.print);
 }
 
@@ -43,6 +43,7 @@ const typesOf = ({ stored, read }: Origin): string => `${typeof stored!.value} $
 function withOtherValues(shape: Shape, chosen: ReadonlySet<Shape | undefined>): unknown {
   const { value, print, fields, elements } = shape;
   const number = Number(print);
+  if (chosen.has(shape) && (fields || elements)) return fields ? [] : {};
   if (chosen.has(shape)) return Number.isNaN(number) ? `${value}~` : number + (number < 0 ? -1 : 1);
   if (elements) return elements.map((element) => withOtherValues(element, chosen));
   if (!fields) return value;
