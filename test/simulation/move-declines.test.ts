@@ -1,9 +1,11 @@
-import { describe, expect, it, onTestFinished } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { patched } from "../../sim/bugs/of-moves.ts";
 import { hostOf } from "../../sim/world.ts";
 import { OPEN_ACL } from "../../src/client/index.ts";
 import { ConnectionTracker } from "../../src/client/move/connection-tracker.ts";
+import { Declined, Replay } from "../../src/core/move/replay.ts";
 import { ServerMachine } from "../../src/core/pipeline/server-machine.ts";
+import { DeclineReason } from "../../src/protocol/move-wire.ts";
 import { OpCode, Xid } from "../../src/protocol/opcode.ts";
 import { RULES_REPORT_PATH, WRITERS_REPORT_PATH } from "../../src/protocol/rules.ts";
 import { type MoveScene, moveScene } from "../support/move/move-scene.ts";
@@ -120,6 +122,25 @@ it.each(["/", "/missing", "/later", "invalid"])(
       expect(application.frames.slice(before)).toEqual(first);
     }, UNCHECKED),
 );
+
+it("a move that one server declines because a renewal has no txn, as 0.11.0 does, continues on another", () =>
+  moveScene(async (scene) => {
+    const application = await scene.application();
+    await untilAnswered(scene, application, application.send("create", { ...creation("/held"), flags: 1 }));
+    const before = application.frames.length;
+    application.withhold();
+    application.send("multi", { kind: "write", ops: [{ type: OpCode.check, path: "/", version: -1 }] });
+    application.send("create", creation("/later"));
+    await scene.wait(100);
+    const first = framesOf(application.withheld!);
+    using replay = vi.spyOn(Replay.prototype, "run").mockImplementationOnce(() => {
+      throw new Declined(DeclineReason.mismatch);
+    });
+    await scene.interrupt(application);
+    await scene.wait(500);
+    expect([application.loss, first.length, replay.mock.calls.length]).toEqual([undefined, 2, 2]);
+    expect(application.frames.slice(before)).toEqual(first);
+  }, UNCHECKED));
 
 describe("under a leader with which sessions cannot move", () => {
   /** Every member that begins to follow takes its leader for an Apache server. */
