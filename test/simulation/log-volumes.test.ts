@@ -7,6 +7,7 @@ import { range } from "../support/data/storage.ts";
 import { ALL, type Files, RECORDED_MS, Site } from "./site.ts";
 
 const SEPARATE = { settings: ["dataLogDir=/logs"] };
+const SECTOR_BYTES = 512;
 
 async function writeRecorded(site: Site, sid: number, path: string): Promise<void> {
   await site.write([sid], path);
@@ -143,6 +144,22 @@ describe("one member with an older log", () => {
       await expectWaitForThird(site, "/last");
     }),
   );
+
+  it("waits for the other holder of a write, although its log ends in a torn write", () =>
+    Site.run(SEPARATE, async (site) => {
+      await site.found(ALL);
+      site.kill(1);
+      expect(await site.serve([2, 3])).toBe(true);
+      await site.call([2], (client) => client.create("/torn", { data: "x".repeat(2000) }));
+      const older = site.logs(2).map(([path, bytes]) => [path, Buffer.from(bytes)] as const);
+      const [, log] = older.find(([, bytes]) => bytes.includes("/torn"))!;
+      const sector = Math.ceil(log.indexOf("xxxx") / SECTOR_BYTES) * SECTOR_BYTES;
+      log.fill(0, sector, sector + SECTOR_BYTES);
+      await writeRecorded(site, 2, "/last");
+      site.kill(2, 3);
+      site.swapLogs(2, older);
+      await expectWaitForThird(site, "/last");
+    }));
 });
 
 describe("a member without its newest log file", () => {

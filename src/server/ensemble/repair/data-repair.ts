@@ -154,8 +154,9 @@ export class DataRepair {
     const isTolerated = tolerated !== undefined && damage?.suspectAfter === tolerated;
     if (damage !== undefined && !isTolerated) return await this.begin(damage);
     const { lastZxid, logTail } = recovered!;
-    const loss = isFilled ? await this.#findLogLoss?.(lastZxid) : undefined;
-    if (loss !== undefined) return await this.begin(loss);
+    // The hole may have hidden a loss at the end. A log that was cut at its hole is as short as an older copy.
+    const loss = isShort || isTolerated ? undefined : await this.#findLogLoss?.(lastZxid);
+    if (loss !== undefined && (isFilled || loss.logEnd === "short")) return await this.begin(loss);
     const { current } = await openEpochs(this.#epochs, directory.snapDir, lastZxid);
     await updateLogMark(disk, directory, logTail.empty);
     if (isTolerated) await this.#continueUnrepaired(NO_DIGEST, "Compare it with the others");
