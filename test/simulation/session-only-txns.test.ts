@@ -348,8 +348,7 @@ describe.each([1, 4])("in an ensemble that began on Apache, foreign files of %i 
     return writes;
   }
 
-  // With some seeds, one real member starts so late that the quorum needs the foreign one, as in the next test.
-  it.each([1, 3, 7])("lose against a quorum with the real data (seed %i)", (seed) =>
+  it.each([1, 2, 3, 4, 5])("lose against a quorum with the real data (seed %i)", (seed) =>
     Site.run({ seed }, async (site) => {
       await mixUp(site);
       await site.restart();

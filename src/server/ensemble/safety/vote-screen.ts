@@ -342,14 +342,17 @@ export class VoteScreen {
   }
 
   /**
-   * Whether an empty voter that supported this member, which has data, has moved to a later round with another
-   * candidate. Another empty member begins such a round when it yields. This member must vote again then: a candidate
-   * with a quorum ignores later rounds, so the empty members would elect each other.
+   * Whether a voter that supported this member has moved to a later round with another candidate, for a reason that
+   * lies in the histories. This member must vote again then, because a candidate with a quorum ignores later rounds.
+   * - The voter is empty, and another empty member has yielded. The two would otherwise elect each other.
+   * - The voter suspects this member's data, and has found a quorum without it. This member would otherwise lead on the
+   *   withdrawn vote, and suspicion does not keep a voter from following a leader.
    */
   #hasLeftRound({ history, vote }: Sender, before: Sender | undefined): boolean {
     const { history: own, sid } = this.#context.machine;
     if (own === undefined || before?.vote.leader !== sid || vote.leader === sid) return false;
-    return vote.electionEpoch > before.vote.electionEpoch && supersedes(own, history);
+    if (vote.electionEpoch <= before.vote.electionEpoch) return false;
+    return supersedes(own, history) || areSuspect(history, own);
   }
 
   /**
