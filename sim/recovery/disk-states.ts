@@ -67,11 +67,12 @@ export function buildDisk(
 ): { files: Files; disk: StartingDisk } {
   const { condition, after, fault }: DiskState = DISK_STATES[name];
   const files: Files = after === undefined ? new Map() : timeline.filesAfter(after);
-  if (after === "f" && !(losesFlush && condition === "torn"))
-    files.set(COMMIT_RECORD, timeline.filesAfter("e").get(COMMIT_RECORD)!);
+  const hasLostFlush = after === "f" && losesFlush && condition === "torn";
+  if (after === "f" && !hasLostFlush) files.set(COMMIT_RECORD, timeline.filesAfter("e").get(COMMIT_RECORD)!);
   fault?.[0](files, timeline.txn(fault[1]));
   const records = timeline.txns
     .filter(({ file, frame }) => files.get(file)?.includes(frame))
     .map(({ id }) => id);
-  return { files, disk: { condition, records, epoch: Number(files.get("currentEpoch")?.toString() ?? 0) } };
+  const epoch = Number(files.get("currentEpoch")?.toString() ?? 0);
+  return { files, disk: { condition, records, epoch, hasLostFlush } };
 }

@@ -1,8 +1,7 @@
 import {
   acknowledgedIn,
   findIncomplete,
-  mayStopForSafety,
-  mayWaitForVoter,
+  mayServeNothing,
   missingFrom,
   prefixOf,
   QUORUM,
@@ -33,11 +32,7 @@ export function checkNoWorse(observations: RecoveryObservations, index: number):
     .sort((a, b) => b.epoch - a.epoch || b.txns.length - a.txns.length);
   if (missingFrom(leader!.txns, acknowledgedIn(observations)).length > 0) return undefined;
   const phase = observations.phases[index]!;
-  if (
-    phase.final.length === 0 &&
-    (mayStopForSafety(observations, index) || mayWaitForVoter(observations, index))
-  )
-    return undefined;
+  if (phase.final.length === 0 && mayServeNothing(observations, index)) return undefined;
   const expected = phase.running.filter((sid) => starts(sid) && diskOf(sid).condition !== "gap");
   return expected.filter(votes).length < QUORUM ? undefined : findIncomplete(observations, phase, expected);
 }

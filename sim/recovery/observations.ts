@@ -19,6 +19,8 @@ export interface StartingDisk {
   readonly records: readonly string[];
   /** Its currentEpoch and acceptedEpoch, or 0. */
   readonly epoch: number;
+  /** Whether the member has recorded its torn write as committed, because the disk had reported it as durable. */
+  readonly hasLostFlush: boolean;
 }
 
 /** A server that serves clients, and the writes in its tree. */
@@ -87,7 +89,7 @@ export function missingFrom(has: readonly string[], wanted: readonly string[]): 
  * Whether the ensemble may stop for safety in this phase: it has served with a quorum that needed an empty or damaged
  * member, and a member has since joined with an acknowledged write that this quorum lacked.
  */
-export function mayStopForSafety(observations: RecoveryObservations, index: number): boolean {
+function mayStopForSafety(observations: RecoveryObservations, index: number): boolean {
   const { running } = observations.phases[index]!;
   return observations.phases.slice(0, index).some((earlier) => {
     if (
@@ -108,7 +110,7 @@ export function mayStopForSafety(observations: RecoveryObservations, index: numb
  * Whether the ensemble may wait in this phase, if it names the fix: one voter is absent, and another has an empty disk, so
  * the absent one may have the only copy of a write.
  */
-export function mayWaitForVoter({ disks, phases }: RecoveryObservations, index: number): boolean {
+function mayWaitForVoter({ disks, phases }: RecoveryObservations, index: number): boolean {
   const { running, namesFix } = phases[index]!;
   const served = phases.slice(0, index + 1).flatMap(({ services }) => services.map(({ server }) => server));
   const isEmpty = (sid: number): boolean => disks[sid - 1]!.condition === "empty" && !served.includes(sid);
@@ -132,4 +134,23 @@ export function findIncomplete(
       return { kind: "writes are missing", detail: `server ${server} serves without ${missing.join(" ")}` };
   }
   return undefined;
+}
+
+/**
+ * Whether the ensemble may wait in this phase, if it names the fix: one member lacks txns that it knows to be committed, and
+ * the lost log of another, which may only be unmounted, may have them.
+ */
+function mayWaitForLostLog(observations: RecoveryObservations, index: number): boolean {
+  const { running, namesFix } = observations.phases[index]!;
+  const disks = disksOf(observations, running);
+  return (
+    namesFix &&
+    disks.some(({ hasLostFlush }) => hasLostFlush) &&
+    disks.some(({ condition }) => condition === "lost")
+  );
+}
+
+/** Whether it is right that no server serves at the end of this phase, although a quorum has all acknowledged data. */
+export function mayServeNothing(observations: RecoveryObservations, index: number): boolean {
+  return [mayStopForSafety, mayWaitForVoter, mayWaitForLostLog].some((may) => may(observations, index));
 }

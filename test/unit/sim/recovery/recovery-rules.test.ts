@@ -119,6 +119,14 @@ it("members need not serve while a record has no copy, but must once they hold a
   ]);
 });
 
+it("a member without its newest log completes no quorum, but must serve once the others are one", () => {
+  expect(verdictOn("intact,last-log-deleted,intact", waiting([1, 2]))).toEqual([]);
+  const phase = { ...serving([1, 3], "abcde"), running: ALL };
+  expect(verdictOn("intact,last-log-deleted,intact", phase)).toEqual([
+    expect.stringContaining("repair-when-possible"),
+  ]);
+});
+
 it("every listed case can be selected by its name, and other names are rejected", () => {
   for (const name of allCaseNames()) expect(parseCase(name).states).toHaveLength(3);
   for (const name of [
