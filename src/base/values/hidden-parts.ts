@@ -1,6 +1,6 @@
 // Finds the stored contents that an update's function does not see.
 import { allIn, contentsAt, type Origin } from "./value-origins.ts";
-import { partAt, type Shape } from "./value-shape.ts";
+import { partAt, partsOf, type Shape } from "./value-shape.ts";
 
 /** Each trial reads the whole document, and the keys of a record can be many. */
 const TRIALS_MAX = 16;
@@ -24,7 +24,35 @@ export async function findHidden(
     const trial = await read(withOtherValues(root.stored!, new Set(group.map(({ stored }) => stored))));
     for (const each of group) if (partAt(trial, each.place)?.print === each.read.print) hidden.add(each);
   }
+  // The objects within a part such as a `Map` have no counterparts, so only a trial shows that a field is unknown.
+  for (const [name, group] of [...unseenNames(altered)].slice(0, TRIALS_MAX)) {
+    const trial = await read(withoutField(root.stored!, name, new Set(group.map(({ stored }) => stored))));
+    for (const each of group) if (partAt(trial, each.place)?.print === each.read.print) hidden.add(each);
+  }
   return hidden;
+}
+
+/** The names of the stored fields that the function's form of a part does not mention, each with those parts. */
+function unseenNames(parts: readonly Origin[]): Map<string, Origin[]> {
+  const namesIn = (shape: Shape): string[] => [
+    ...(shape.fields?.keys() ?? []),
+    ...partsOf(shape).flatMap(([, part]) => namesIn(part)),
+  ];
+  const unseen = new Map<string, Origin[]>();
+  for (const part of parts.filter(({ read }) => typeof read.value === "object")) {
+    const words = new Set(part.read.print.split(/[^\w$]+/));
+    for (const name of new Set(namesIn(part.stored!)))
+      if (!name.split(/[^\w$]+/).every((word) => words.has(word))) unseen.getOrInsert(name, []).push(part);
+  }
+  return unseen;
+}
+
+function withoutField(shape: Shape, name: string, chosen: ReadonlySet<Shape | undefined>, isInside = false): unknown {
+  const drops = isInside || chosen.has(shape);
+  const copy = (part: Shape): unknown => withoutField(part, name, chosen, drops);
+  if (shape.fields === undefined) return shape.elements?.map(copy) ?? shape.value;
+  const kept = shape.fields.entries().filter(([key]) => !drops || key !== name);
+  return Object.fromEntries(kept.map(([key, field]) => [key, copy(field)]));
 }
 
 function hasUnknownParts({ read, stored }: Origin): boolean {
