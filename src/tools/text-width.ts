@@ -1,5 +1,4 @@
 import { stripVTControlCharacters } from "node:util";
-import { eastAsianWidth } from "get-east-asian-width";
 
 const WITHOUT_WIDTH = /[\p{Cc}\p{Cf}\p{Me}\p{Mn}]/gu;
 
@@ -9,6 +8,8 @@ const WITHOUT_WIDTH = /[\p{Cc}\p{Cf}\p{Me}\p{Mn}]/gu;
  */
 export function textWidth(text: string): number {
   if (/^[ -~]*$/.test(text)) return text.length;
+  // Most tables are ASCII, so the library is loaded here. The bundler resolves this call, like an import.
+  const { eastAsianWidth }: typeof import("get-east-asian-width") = require("get-east-asian-width");
   let width = 0;
   for (const character of stripVTControlCharacters(text).replace(WITHOUT_WIDTH, ""))
     width += eastAsianWidth(character.codePointAt(0)!);
