@@ -90,9 +90,10 @@ export class Contention {
     for (;;) {
       let place: OwnedZnode | undefined;
       try {
-        const joined = this.join(deadline);
-        const listed = this.#listEarly(deadline);
-        place = await joined;
+        let listed!: Promise<string[]>;
+        place = await this.join(deadline, () => {
+          listed = this.#listEarly(deadline);
+        });
         const result = await decide(place, listed);
         if (result !== LOST) return result;
       } catch (error) {
@@ -105,13 +106,14 @@ export class Contention {
 
   /**
    * Joins the queue by creating our ephemeral sequential znode.
+   * @param onSent is called right after each create has been sent
    * @throws MisuseError if the parent's sequence counter has reached its end
    */
-  async join(deadline: Deadline): Promise<OwnedZnode> {
+  async join(deadline: Deadline, onSent?: () => void): Promise<OwnedZnode> {
     const { layout, marker } = this.#rules;
     const prefix = contenderPrefix(layout, marker);
     const parentMode = layout === "kazoo" ? "persistent" : "container";
-    const options = { prefix, mode: "ephemeral-sequential", data: this.#data, parentMode } as const;
+    const options = { prefix, mode: "ephemeral-sequential", data: this.#data, parentMode, onSent } as const;
     const place = await createOwned(this.#client, this.#base, options, deadline);
     if (!isEndSuffix(place.name.slice(prefix.length))) return place;
     await deadline.until(releaseOwned(this.#client, place));
@@ -175,7 +177,7 @@ export class Contention {
     deadline: Deadline,
     listed?: Promise<string[]>,
   ): Promise<string | undefined | typeof LOST> {
-    // An early list without our znode was made before a repeated create, so it may also miss contenders ahead of us.
+    // An early list without our znode has failed, or was made before its create, so it may miss contenders ahead of us.
     const early = await listed;
     const sorted = early?.includes(place.name) ? early : await this.contenders(deadline);
     // A client can give up its session before the servers expire it, so the list may still have the znode of our

@@ -18,6 +18,8 @@ export interface OwnedZnodeOptions {
    * empty. kazoo needs a persistent parent, because it checks for it only once and fails if it disappears.
    */
   readonly parentMode?: "container" | "persistent" | undefined;
+  /** Is called right after each create has been sent, so that a read can follow it in the same round trip. */
+  readonly onSent?: (() => void) | undefined;
 }
 
 /**
@@ -32,19 +34,30 @@ export async function createOwned(
   options: OwnedZnodeOptions,
   deadline: Deadline,
 ): Promise<OwnedZnode> {
-  const { prefix, parentMode, mode, data, acl } = options;
+  const { prefix, parentMode, mode, data, acl, onSent } = options;
   const ensureParent = parentMode === "persistent" ? ensurePersistent : ensureContainer;
   const path = childOf(parent, prefix);
   let wasReplyLost = false;
+  let parentCreation: Promise<void> | undefined;
   try {
     for (;;) {
       try {
-        const made = await client.create(path, { mode, data, acl, ...deadline.options });
+        const creation = client.create(path, { mode, data, acl, ...deadline.options });
+        onSent?.();
+        const made = await creation;
         return { path: made.path, name: nameOf(made.path), stat: made.stat };
       } catch (error) {
-        if (isCode(error, "NONODE")) await ensureParent(client, parent, deadline);
-        else if (!isConnectionLost(error) && !isCode(error, "NODEEXISTS")) throw error;
-        else wasReplyLost = true;
+        if (isConnectionLost(error) || isCode(error, "NODEEXISTS")) wasReplyLost = true;
+        else if (!isCode(error, "NONODE")) throw error;
+        else if (parentCreation === undefined) {
+          // Usually only the parent is missing, so the next create follows in the same round trip. If that fails too,
+          // it waits for the parent, and so gets its error.
+          parentCreation = ensureParent(client, parent, deadline);
+          parentCreation.catch(() => {});
+        } else {
+          await parentCreation;
+          parentCreation = undefined;
+        }
       }
       const found = wasReplyLost ? await findOwned(client, parent, prefix, deadline) : undefined;
       if (found !== undefined) return found;
