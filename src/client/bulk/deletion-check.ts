@@ -16,14 +16,18 @@ import { forEachPath } from "./path-batches.ts";
 import { scanChildren } from "./scan-calls.ts";
 
 const PAGE_SIZE = 1000;
+/** About the memory that a name takes besides its characters. */
+const NAME_OVERHEAD_BYTES = 32;
 
 /** A znode that has children. */
 export interface Parent {
   readonly path: string;
   readonly children: number;
+  /** Their names, if there was room for them. The parent then need not be listed again. */
+  readonly names?: readonly string[] | undefined;
 }
 
-/** The shape of a subtree. Its leaves are not held, so that a wide subtree needs little memory. */
+/** The shape of a subtree. It holds only a bounded number of leaves, so that a wide subtree needs little memory. */
 export interface Subtree {
   readonly size: number;
   /** The znodes that have children, by their depth. */
@@ -32,12 +36,13 @@ export interface Subtree {
 
 /**
  * Checks that every znode of a subtree may be deleted, and every parent listed. Changes nothing.
+ * @param namesBytesMax the memory for the names of children that the result keeps
  * @throws KeeperError the error that the deletion would meet
  */
 export async function checkDeletion(
   context: CallContext,
   root: string,
-  requireReadable: boolean,
+  { requireReadable, namesBytesMax }: { readonly requireReadable: boolean; readonly namesBytesMax: number },
   options: CallOptions,
 ): Promise<Subtree> {
   const permissions = new DeletePermissions(context, options);
@@ -49,8 +54,20 @@ export async function checkDeletion(
     const { children, stat } = (await listPages(context, path, undefined, 1, options).next()).value!;
     return { isOk: true, type: "children", children, count: stat.numChildren } as const;
   };
+  let namesBytes = 0;
+  const kept = (names: readonly string[]): readonly string[] | undefined => {
+    if (names.length >= PAGE_SIZE) return undefined;
+    for (const { length } of names) namesBytes += NAME_OVERHEAD_BYTES + 2 * length;
+    return namesBytes <= namesBytesMax ? names : undefined;
+  };
+  // One child of each parent shows whether all may be deleted. That is checked while the next znodes are listed.
+  const unchecked: string[] = [];
+  const check = () => forEachPath(context, unchecked.splice(0), (path) => permissions.require(path));
   const visit = async (paths: readonly string[]): Promise<void> => {
-    const results = await readEach(context, paths, options, op.children, firstChild);
+    const [, results] = await Promise.all([
+      check(),
+      readEach(context, paths, options, op.children, firstChild),
+    ]);
     const lists = new Map(paths.map((path, at) => [path, results[at]!]));
     await forEachPath(context, paths, async (path) => {
       const list = lists.get(path)!;
@@ -61,8 +78,9 @@ export async function checkDeletion(
       }
       size++;
       if (!list.isOk || list.children.length === 0) return;
-      next.push({ path, children: "count" in list ? list.count : list.children.length });
-      await permissions.require(childOf(path, list.children[0]!));
+      const children = "count" in list ? list.count : list.children.length;
+      next.push({ path, children, names: children === list.children.length ? kept(list.children) : undefined });
+      unchecked.push(childOf(path, list.children[0]!));
     });
   };
   await Promise.all([visit([root]), permissions.requireRules(root)]);
@@ -78,6 +96,7 @@ export async function checkDeletion(
     }
     for await (const paths of childPaths(context, unknown, options)) await visit(paths);
   }
+  await check();
   return { size, levels };
 }
 
@@ -108,7 +127,9 @@ export async function* childPaths(
   const limits = { count: PAGE_SIZE, bytes: PAGE_SIZE, bytesOf: ({ children }: Parent) => children };
   for (const group of batches(parents, limits)) {
     const paths = group.map(({ path }) => path);
-    if (paths.length === 1) yield* pagesOf(context, paths[0]!, options);
+    if (group.every(({ names }) => names !== undefined))
+      yield group.flatMap(({ path, names }) => names!.map((name) => childOf(path, name)));
+    else if (paths.length === 1) yield* pagesOf(context, paths[0]!, options);
     else {
       yield (await listMany(context, paths, options)).flatMap((list, at) => {
         if (list.isOk) return list.children.map((name) => childOf(paths[at]!, name));

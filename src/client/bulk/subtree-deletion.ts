@@ -13,6 +13,8 @@ import { NOT_OFFERED } from "./server-offer.ts";
 
 /** The maximum number of passes while other clients keep creating znodes in the subtree. */
 const ROUNDS_MAX = 10;
+/** The memory for the names that the check of a subtree passes on to its deletion. */
+const NAMES_BYTES_MAX = 8 * 1024 * 1024;
 
 type Settings = Pick<DeleteAllOptions, "onProgress"> & {
   readonly dryRun: boolean;
@@ -52,13 +54,15 @@ export class SubtreeDeletion {
 
   async #run(root: string): Promise<void> {
     if (root === "/") throw new MisuseError('deleteAll("/") is refused: delete the children individually');
-    const { dryRun, onProgress, version } = this.#settings;
+    const { dryRun, onProgress, version, requireReadable } = this.#settings;
     if (version !== undefined && (await this.#checkVersion(root, version))) return this.#count(1);
     if (!dryRun && (await this.#removeAtomically(root))) return;
     for (let round = 1; ; round++) {
       let subtree: Subtree;
+      // A later round competes with a client that creates znodes, so it lists each parent again just before its deletion.
+      const namesBytesMax = round === 1 ? NAMES_BYTES_MAX : 0;
       try {
-        subtree = await checkDeletion(this.#context, root, this.#settings.requireReadable, this.#options);
+        subtree = await checkDeletion(this.#context, root, { requireReadable, namesBytesMax }, this.#options);
       } catch (error) {
         if (round > 1 && isCode(error, "NONODE")) return;
         throw error;

@@ -74,7 +74,9 @@ test("a check before a deletion adds up the pages of a scan", async () => {
     dispatcher: { submit },
     offer: { submit: answering(page("a", 2, 0, 1200)).submit },
   });
-  expect(await checkDeletion(context, "/p", false, {})).toMatchObject({ size: 1201 });
+  expect(await checkDeletion(context, "/p", { requireReadable: false, namesBytesMax: 0 }, {})).toMatchObject({
+    size: 1201,
+  });
   expect(new Set(submit.mock.calls.map(([{ path }]) => path)).size).toBe(2);
 });
 
