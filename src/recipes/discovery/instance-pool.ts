@@ -23,6 +23,7 @@ export class InstancePool<T> {
   readonly #reports = new Map<string, number>();
   #isSorted = true;
   #turn = 0;
+  #enabled = 0;
 
   constructor(downMs: number) {
     this.#downMs = downMs;
@@ -38,12 +39,12 @@ export class InstancePool<T> {
   }
 
   hasEnabled(): boolean {
-    for (const { instance } of this.#entries.values()) if (instance.enabled) return true;
-    return false;
+    return this.#enabled > 0;
   }
 
   set(key: string, instance: ServiceInstance<T>): void {
     const before = this.#entries.get(key);
+    this.#enabled += Number(instance.enabled) - Number(before?.instance.enabled ?? false);
     if (before !== undefined && isSameProcess(before.instance, instance)) before.instance = instance;
     else {
       this.#entries.set(key, { instance, hasFailedAgain: false, turn: 0 });
@@ -53,6 +54,7 @@ export class InstancePool<T> {
   }
 
   delete(key: string): void {
+    if (this.#entries.get(key)?.instance.enabled) this.#enabled--;
     this.#entries.delete(key);
     this.#reports.delete(key);
   }
@@ -79,16 +81,21 @@ export class InstancePool<T> {
     );
   }
 
-  pick(accepts: (instance: ServiceInstance<T>) => boolean, nowMs: number): ServiceInstance<T> | undefined {
+  pick(
+    accepts: ((instance: ServiceInstance<T>) => boolean) | undefined,
+    nowMs: number,
+  ): ServiceInstance<T> | undefined {
     if (!this.#isSorted)
       this.#entries = new Map(
         [...this.#entries].sort(([aKey, a], [bKey, b]) => a.turn - b.turn || (aKey < bKey ? -1 : 1)),
       );
     this.#isSorted = true;
     this.#forgetOldReports(nowMs);
+    if (accepts === undefined && this.#enabled > 0 && 2 * this.#reports.size <= this.#enabled)
+      return this.#nextUnreported();
     const candidates = new Set<string>();
     for (const [key, { instance }] of this.#entries) {
-      if (!instance.enabled || !accepts(instance)) continue;
+      if (!instance.enabled || (accepts !== undefined && !accepts(instance))) continue;
       if (candidates.size === 0 && !this.#reports.has(key)) return this.#take(key);
       // Once the reported instances are at most half, further candidates would not change the choice.
       if (candidates.add(key).size >= 2 * this.#reports.size) break;
@@ -97,6 +104,20 @@ export class InstancePool<T> {
     const keys = [...candidates];
     const chosen = keys.find((key) => !avoided.has(key)) ?? this.#nextOfFailed(keys);
     return chosen === undefined ? undefined : this.#take(chosen);
+  }
+
+  /**
+   * While at most half of the instances are reported, all of those are avoided. Each that is passed over loses its turn,
+   * so that the next pick does not meet it again.
+   */
+  #nextUnreported(): ServiceInstance<T> | undefined {
+    let left = this.#entries.size;
+    for (const key of this.#entries.keys()) {
+      if (left-- === 0) break;
+      const instance = this.#take(key);
+      if (instance.enabled && !this.#reports.has(key)) return instance;
+    }
+    return undefined;
   }
 
   /**

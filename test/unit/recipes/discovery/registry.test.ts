@@ -46,6 +46,32 @@ describe("a pool", () => {
     expect(picks(5)).toBe("debca");
   });
 
+  test("after a third has failed, picks the others in turn, and looks at few instances for each", () => {
+    const pool = new InstancePool<unknown>(30_000);
+    let looks = 0;
+    const counted = (id: string) =>
+      Object.defineProperty({ ...instanceOf(id) }, "enabled", { get: () => ++looks > 0 });
+    const ids = Array.from({ length: 300 }, (_, at) => String(at));
+    for (const id of ids) pool.set(id, counted(id));
+    for (const id of ids.slice(0, 100)) pool.noteError(instanceOf(id), 0);
+    const picks = (count: number, nowMs: number) =>
+      Array.from({ length: count }, () => pool.pick(undefined, nowMs)!.id).sort();
+    looks = 0;
+    expect(picks(400, 5000)).toEqual([...ids.slice(100), ...ids.slice(100)].sort());
+    expect(looks).toBeLessThanOrEqual(2 * 400);
+    expect(picks(300, 30_000)).toEqual(ids.toSorted());
+  });
+
+  test("counts only the enabled instances when it decides whether to avoid all reported ones", () => {
+    const { pool } = start("abcdef");
+    for (const id of "de") pool.set(id, { ...instanceOf(id), enabled: false });
+    pool.delete("f");
+    for (const id of "ab") pool.noteError(instanceOf(id), 0);
+    expect([1, 2, 3, 4].map(() => pool.pick(undefined, 5000)!.id).join("")).toBe("acac");
+    for (const id of "abc") pool.delete(id);
+    expect([pool.hasEnabled(), pool.pick(undefined, 5000)]).toEqual([false, undefined]);
+  });
+
   test("keeps an instance's error through an update", () => {
     const { pool, picks } = start("ab");
     pool.noteError(instanceOf("a"), 0);
