@@ -24,6 +24,16 @@ const EMPTY_MEMORY = EMPTY.buffer;
 
 /** Caps the initial size of a reassembly buffer, so that a peer cannot claim memory just by announcing a length. */
 const ASSEMBLY_BYTES_INITIAL = 16 * 1024;
+/** A smaller frame is cheaper to copy than to record. */
+const ASSEMBLED_BYTES_MIN = 64 * 1024;
+
+/** The large payloads that a reader has reassembled, each with its whole frame. */
+const ASSEMBLED = new WeakMap<Uint8Array, Buffer>();
+
+/** The frame around a large payload, if a reader has given it memory of its own. It can be kept without a copy. */
+export function assembledFrameOf(payload: Uint8Array): Buffer | undefined {
+  return ASSEMBLED.get(payload);
+}
 
 /**
  * Splits a byte stream into frames. Push a chunk, then call {@link next} until it returns undefined.
@@ -125,6 +135,7 @@ export class FrameReader {
     this.#holdUpTo(end);
     if (this.#heldLength < end) return undefined;
     const payload = this.#held.subarray(FRAME_HEADER_BYTES, end);
+    if (end > ASSEMBLED_BYTES_MIN) ASSEMBLED.set(payload, this.#held.subarray(0, end));
     this.#held = EMPTY;
     this.#heldLength = 0;
     return payload;
@@ -134,16 +145,17 @@ export class FrameReader {
   #holdUpTo(length: number): void {
     const count = Math.min(length - this.#heldLength, this.#chunk.length - this.#at);
     if (count > 0) {
-      this.#append(this.#chunk.subarray(this.#at, this.#at + count));
+      this.#append(this.#chunk.subarray(this.#at, this.#at + count), length);
       this.#at += count;
     }
     if (this.#at === this.#chunk.length) this.#dropChunk();
   }
 
-  #append(bytes: Buffer): void {
+  /** @param needed the length that the buffer is being filled to */
+  #append(bytes: Buffer, needed: number): void {
     const length = this.#heldLength + bytes.length;
     if (length > this.#held.length) {
-      const room = Math.max(length, Math.min(this.#held.length * 2, FRAME_HEADER_BYTES + this.frameBytesMax));
+      const room = Math.max(length, Math.min(this.#held.length * 2, needed));
       const grown = Buffer.allocUnsafe(Math.max(room, Math.min(ASSEMBLY_BYTES_INITIAL, length * 2)));
       this.#held.copy(grown, 0, 0, this.#heldLength);
       this.#held = grown;

@@ -251,10 +251,10 @@ export class ProxiedSession {
     this.#link.write(writer.bytes());
   }
 
-  readonly #toServer: FrameSink = (frames) => {
+  readonly #toServer: FrameSink = (frames, isShared) => {
     if (this.#phase === "ended") return true;
     // The link keeps the requests until their replies arrive.
-    this.#link.write(Buffer.from(frames));
+    this.#link.write(isShared ? Buffer.from(frames) : frames);
     this.#regulate();
     return true;
   };

@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { FrameReader } from "../../../src/protocol/frame.ts";
 import { FrameBatch, type FrameSink } from "../../../src/proxy/frame-batch.ts";
 import { frame } from "../../support/clients/wire-client.ts";
 
@@ -61,3 +62,24 @@ test.each([-5, -4, -3, -1, 0, 1])(
     }
   },
 );
+
+test("passes a large frame on in the memory in which it was reassembled", () => {
+  const [reader, whole] = [new FrameReader(), frame(Buffer.alloc(1_000_000, "0123456"))];
+  let payload: Buffer | undefined;
+  for (let at = 0; payload === undefined; at += 65_536) {
+    reader.push(whole.subarray(at, at + 65_536));
+    payload = reader.next();
+  }
+  const calls: unknown[] = [];
+  new FrameBatch().add((frames, isShared) => {
+    return (
+      calls.push([
+        frames.equals(whole),
+        frames.buffer === payload.buffer,
+        frames.buffer.byteLength,
+        isShared,
+      ]) > 0
+    );
+  }, payload);
+  expect(calls).toEqual([[true, true, whole.length, false]]);
+});
