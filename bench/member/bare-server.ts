@@ -1,8 +1,9 @@
-// A program that shows what Node.js and mutual TLS alone cost. It answers each frame at once, without a tree, a log or
-// peers. Its arguments are the PEM files of its key and of the CA, and its host. It prints its port.
+// A program that shows what Node.js and mutual TLS alone cost. It reads as the server does, and answers each frame at
+// once, without a tree, a log or peers. Its arguments are the PEM files of its key and of the CA, and its host. It prints its port.
 import { readFileSync } from "node:fs";
 import type { AddressInfo } from "node:net";
 import { createServer } from "node:tls";
+import { readDecrypted } from "../../src/transport/sockets/decrypted-reader.ts";
 import { FrameSplitter } from "../load/frame-splitter.ts";
 
 const GET_DATA = 4;
@@ -49,6 +50,7 @@ const server = createServer(options, (socket) => {
     socket.write(isOpen ? replyTo(bytes, at, end) : handshakeReply(bytes, at));
     isOpen = true;
   });
-  socket.on("error", () => {}).on("data", (chunk: Buffer) => frames.push(chunk, chunk.length));
+  socket.on("error", () => {});
+  readDecrypted(socket, (chunk) => frames.push(chunk, chunk.length));
 }).listen({ host, port: 0 }, () => console.log((server.address() as AddressInfo).port));
 process.stdin.resume().on("end", () => process.exit());
