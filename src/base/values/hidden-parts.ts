@@ -47,7 +47,12 @@ function unseenNames(parts: readonly Origin[]): Map<string, Origin[]> {
   return unseen;
 }
 
-function withoutField(shape: Shape, name: string, chosen: ReadonlySet<Shape | undefined>, isInside = false): unknown {
+function withoutField(
+  shape: Shape,
+  name: string,
+  chosen: ReadonlySet<Shape | undefined>,
+  isInside = false,
+): unknown {
   const drops = isInside || chosen.has(shape);
   const copy = (part: Shape): unknown => withoutField(part, name, chosen, drops);
   if (shape.fields === undefined) return shape.elements?.map(copy) ?? shape.value;

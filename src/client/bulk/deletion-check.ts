@@ -79,7 +79,11 @@ export async function checkDeletion(
       size++;
       if (!list.isOk || list.children.length === 0) return;
       const children = "count" in list ? list.count : list.children.length;
-      next.push({ path, children, names: children === list.children.length ? kept(list.children) : undefined });
+      next.push({
+        path,
+        children,
+        names: children === list.children.length ? kept(list.children) : undefined,
+      });
       unchecked.push(childOf(path, list.children[0]!));
     });
   };

@@ -44,7 +44,10 @@ test("the check keeps only as many names as fit into its memory", async () => {
   using offers = vi.spyOn(ServerOffer.prototype, "offers");
   await run(zk.deleteAll(PATHS.at(-1)!));
   await run(zk.create(PATHS.at(-1)!));
-  const [dispatcher, offer] = [submit.mock.contexts[0] as CallDispatcher, offers.mock.contexts[0] as ServerOffer];
+  const [dispatcher, offer] = [
+    submit.mock.contexts[0] as CallDispatcher,
+    offers.mock.contexts[0] as ServerOffer,
+  ];
   const context = { ...callContext(), client: zk, dispatcher, offer };
   const namesKept = async (namesBytesMax: number) => {
     const { levels } = await run(checkDeletion(context, "/t", { requireReadable: false, namesBytesMax }, {}));
