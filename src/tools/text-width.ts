@@ -1,4 +1,7 @@
+import { createRequire } from "node:module";
 import { stripVTControlCharacters } from "node:util";
+
+const require = createRequire(import.meta.url);
 
 const WITHOUT_WIDTH = /[\p{Cc}\p{Cf}\p{Me}\p{Mn}]/gu;
 
@@ -8,7 +11,7 @@ const WITHOUT_WIDTH = /[\p{Cc}\p{Cf}\p{Me}\p{Mn}]/gu;
  */
 export function textWidth(text: string): number {
   if (/^[ -~]*$/.test(text)) return text.length;
-  // Most tables are ASCII, so the library is loaded here. The bundler resolves this call, like an import.
+  // Most tables are ASCII, so the library is loaded here.
   const { eastAsianWidth }: typeof import("get-east-asian-width") = require("get-east-asian-width");
   let width = 0;
   for (const character of stripVTControlCharacters(text).replace(WITHOUT_WIDTH, ""))
