@@ -106,7 +106,7 @@ async function originOf(
       await client.sync("/", { signal: deadline });
       for await (const line of sendHistoryQuery(client, query, deadline)) {
         if (line.type !== "change" || lacksAuthor(line)) continue;
-        const { users = [], addresses, hidesAddresses, clientName } = line;
+        const { users = [], addresses = [], hidesAddresses, clientName } = line;
         origin = {
           users,
           ...(hidesAddresses ? { hidesAddresses } : { addresses }),
