@@ -15,10 +15,20 @@ import {
 } from "../exposure.ts";
 import { isWithin } from "../inspect.ts";
 import { aclsOf, surroundingsOf } from "../surroundings.ts";
+import type { SendQuery } from "./last-deletion.ts";
+import { rulesRemovedSince } from "./removed-rules.ts";
+import type { UndoPlan } from "./undo.ts";
 
 /** The result of {@link exposure} for an undo. It needs no more permissions than the steps themselves. */
-export async function undoExposure(client: Client, steps: readonly StepLine[]): Promise<string | undefined> {
+export async function undoExposure(
+  client: Client,
+  { steps, range }: Pick<UndoPlan, "steps" | "range">,
+  sendQuery: SendQuery,
+): Promise<string | undefined> {
   const created = steps.filter(({ op }) => op === "create");
+  const written = steps.filter(writesValue);
+  const removed = range && written.length > 0 ? await rulesRemovedSince(client, sendQuery, range.from) : [];
+  const uncovered = written.filter(({ path }) => rulesAt(removed, path).length > 0);
   const values = new Set(created.map(({ after }) => textOf(after!)));
   // The undo of a move deletes the copies, which may be better protected than the old paths are now.
   const copies = steps.filter(
@@ -40,11 +50,36 @@ export async function undoExposure(client: Client, steps: readonly StepLine[]): 
         place: places.get(path),
       };
     };
-    return exposure(steps.flatMap(arrivalOf), { rules, hasChroot: client.chroot !== "" });
+    const arrivals = steps.flatMap((step) => {
+      const source = writesValue(step) ? earlierSource(step, removed, rules) : undefined;
+      // A znode is named only once.
+      return source ? { path: step.path, acl: source.acl, sources: [source] } : arrivalOf(step);
+    });
+    return exposure(arrivals, { rules, hasChroot: client.chroot !== "" });
   };
   // Without copies, a rule can only excuse a znode, so most undos need not ask for the rules.
   if (copies.length === 0 && decide([], []) === undefined) return undefined;
-  return decide(await rulesAround(client, created), await rulesAround(client, copies));
+  return decide(await rulesAround(client, [...created, ...uncovered]), await rulesAround(client, copies));
+}
+
+function writesValue({ op }: StepLine): boolean {
+  return op === "create" || op === "setData";
+}
+
+/**
+ * What the old value of a step has lost, if anything. As in a restore, a rule for the same subtree or for a part of it
+ * has taken over from a removed one, so that rotating a credential causes no question.
+ */
+function earlierSource(
+  { path, after }: StepLine,
+  removed: readonly Restriction[],
+  present: readonly Restriction[],
+): Source | undefined {
+  const successors = rulesAt(present, path).filter(({ restrictsReads }) => restrictsReads);
+  const rules = rulesAt(removed, path).filter(
+    ({ top }) => !successors.some((next) => isWithin(next.top, top)),
+  );
+  return rules.length === 0 ? undefined : { name: "the old value", acl: after!.acl, rules, guards: "r" };
 }
 
 /**

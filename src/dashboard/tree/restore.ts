@@ -2,6 +2,7 @@
 
 import { createHash } from "node:crypto";
 import { notesAboutJobs } from "../../actions/undo/job-notes.ts";
+import type { SendQuery } from "../../actions/undo/last-deletion.ts";
 import { chosenPlan, type UndoChoice } from "../../actions/undo/session-deletion.ts";
 import { applyUndo, dryRunUndo, planUndo, type UndoPlan, UndoStoppedError } from "../../actions/undo/undo.ts";
 import { keepingAcls, undoExposure } from "../../actions/undo/undo-exposure.ts";
@@ -149,8 +150,9 @@ async function planRestore(
   const listed = { conflict: 0, skipped: 0 };
   let size = 0;
   let bytes = 0;
+  const sendQuery: SendQuery = (query) => sendHistoryQuery(client, query);
   const lines = chosenPlan(
-    (query) => sendHistoryQuery(client, query),
+    sendQuery,
     {
       queryType: "undo",
       path,
@@ -179,7 +181,7 @@ async function planRestore(
     .map((step) =>
       scope === "znode" && bytesOf(step) <= COMPARED_BYTES ? step : { op: step.op, path: step.path },
     );
-  const widening = await undoExposure(client, plan.steps);
+  const widening = await undoExposure(client, plan, sendQuery);
   // A confirmation holds only for what the preview has said.
   hash.update(widening ?? "");
   const range = { from: plan.range!.from, fromTime: plan.range!.fromTime ?? null, to: plan.range!.to };

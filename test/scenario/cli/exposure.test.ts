@@ -12,6 +12,7 @@ import { PROGRAM } from "../../../src/cli/definitions/index.ts";
 import type { CommandDefinition } from "../../../src/cli/frame/definition.ts";
 import { COMMANDS } from "../../../src/cli/shell/command-table.ts";
 import { runZkCli } from "../../../src/cli/shell/run-zk-cli.ts";
+import { sendHistoryQuery } from "../../../src/client/feed/send-history-query.ts";
 import { type Client, CREATOR_ACL, digestAcl, formatAcl, op, parseAcl } from "../../../src/client/index.ts";
 import { CALLS, STREAMS } from "../../../src/dashboard/calls.ts";
 import { pageTarget, writeFromPage } from "../../../src/dashboard/shared/page-import.ts";
@@ -353,6 +354,38 @@ test("a team's subtree returns below a read-only parent without a question", asy
   expect(await textAt(`${base}/from/value`)).toBe(VALUE);
 });
 
+describe.each<[string, (base: string, from: string, widens: boolean) => Promise<void>]>([
+  [
+    "undo",
+    (base, from, widens) => menagerie(`undo --from ${from} ${base} --yes ${widens ? FLAGS.widen : ""}`),
+  ],
+  ["the dashboard", (path, from, widens) => dashboardRestore({ path, scope: "subtree", from }, widens)],
+])("a value from under a rule that has been removed, in %s", (_, undo) => {
+  const READ = `/from read=${BILLING}`;
+  test.each([
+    ["a deleted subtree", "delete -R BASE/from", READ, [], true],
+    ["a replaced value", "set BASE/from/value public", READ, [], true],
+    ["a blocked subtree", "delete -R BASE/from", "/from block", [], true],
+    ["a wider rule remains", "delete -R BASE/from", READ, [" read=ip:127.0.0.1"], true],
+    ["another rule has taken over", "delete -R BASE/from", READ, ["/from read=sasl:next"], false],
+    ["a write= rule", "delete -R BASE/from", `/from write=${BILLING}`, [], false],
+    ["the rule of another subtree", "delete -R BASE/from", `/to read=${BILLING}`, [], false],
+  ])("%s", async (_, change, removed, added, asks) => {
+    const { base } = await arrange({ asks: [] });
+    const id = await addRule(zk, { rule: `subtree ${base}${removed}` });
+    const from = zxidText(zk.lastZxid);
+    await menagerie(change.replace("BASE", base));
+    await removeRules(zk, [id]);
+    for (const rule of added) {
+      const next = await addRule(zk, { rule: `subtree ${base}${rule}` });
+      onTestFinished(async () => void (await removeRules(zk, [next])));
+    }
+    if (asks) await expect(undo(base, from, false)).rejects.toThrow(`the removed rule ${id} restricts`);
+    await undo(base, from, asks);
+    expect(await textAt(`${base}/from/value`)).toBe(VALUE);
+  });
+});
+
 test("the check works for a team that may read neither its parent nor another team's subtree", async () => {
   const { base } = await arrange({ asks: [], rules: [`/from read=${BILLING}`, "/to read=ip:127.0.0.1"] });
   await zk.delete(`${base}/to`);
@@ -361,7 +394,9 @@ test("the check works for a team that may read neither its parent nor another te
   const [plan] = await dashboard.pieces("restorePlan", { path: `${base}/to`, scope: "znode", zxid });
   const steps = plan!.steps as StepLine[];
   const team = await server.client();
-  expect([steps.length, await undoExposure(team, steps)]).toEqual([1, undefined]);
+  const range = { type: "range", from: plan!.from, to: plan!.to } as const;
+  const widening = await undoExposure(team, { steps, range }, (query) => sendHistoryQuery(team, query));
+  expect([steps.length, widening]).toEqual([1, undefined]);
   const file = { root: `${base}/from`, znodes: [{ path: "", data: VALUE }] };
   await expect(
     planImport(clientTarget(team), file, { root: `${base}/to`, existing: "keep", signal }),
@@ -390,7 +425,7 @@ const OTHERS: Record<string, string> = {
     repair pause changes stats read znode count quota history deleted versions childRows past create set
     setAcl setQuota transferLeadership importInspect importSurroundings importTrial importBegin
     importMark children applications search usage export childRange restoreChoices restorePlan
-    setAclOfSubtree delete`,
+    aclWarning setAclOfSubtree delete`,
   http: `get:/v1/znodes get:/v1/znodes/{path} put:/v1/znodes/{path} post:/v1/znodes/{path}
     delete:/v1/znodes/{path} post:/v1/multi post:/v1/leases get:/v1/leases/{lease}
     put:/v1/leases/{lease} delete:/v1/leases/{lease} get:/v1/watch get:/v1/history/{ask}
