@@ -232,7 +232,7 @@ const EXPLANATIONS: Readonly<Record<string, string>> = {
   NOAUTH:
     "This needs write permission on /zookeeper/config. Log in as a super user, such as with --auth-file.",
   RECONFIGDISABLED: "The servers need reconfigEnabled=true.",
-  NEWCONFIGNOQUORUM: "The leader has no quorum of the new voters in sync. See menagerie member list.",
+  NEWCONFIGNOQUORUM: "The leader has no quorum of the new voters in sync. See `menagerie member list`.",
   BADARGUMENTS:
     "The leader rejects the new configuration, and logs why. Fewer than two voters need standaloneEnabled=false.",
 };

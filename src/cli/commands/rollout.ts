@@ -88,6 +88,6 @@ function nextSteps({ lastStep, doneIds }: Rollout, skippedIds: readonly number[]
   const finished = [...skippedIds, ...doneIds];
   return [
     `Server ${lastStep.id} (${lastStep.address}) was the last to be changed. If it is down, read its log and start it before you stop any other.`,
-    `Once menagerie status --cluster shows it serving, run this rollout again${finished.length > 0 ? ` with --skip ${finished}` : ""}.`,
+    `Once \`menagerie status --cluster\` shows it serving, run this rollout again${finished.length > 0 ? ` with --skip ${finished}` : ""}.`,
   ];
 }

@@ -75,7 +75,7 @@ export function showSession(invocation: SessionsInvocation): Promise<number> {
     const detail = await directory.detail(id, isReadable);
     const { notes } = await directory.list(id, isReadable);
     if (detail === null) {
-      const problem = [`No member lists the session ${id}. menagerie sessions lists the ids.`, ...notes];
+      const problem = [`No member lists the session ${id}. \`menagerie sessions\` lists the ids.`, ...notes];
       throw new CliError(problem.map(printable).join("\n"), CliExit.failed, "NOSESSION");
     }
     printResult(invocation, detail, detailLines(detail));

@@ -117,7 +117,7 @@ function draftReplace(memberStates: MemberStates, id: number, by: number): Membe
 }
 
 function notListed(id: number): MemberPlan {
-  return { rejection: `server ${id} is not a member. See menagerie member list` };
+  return { rejection: `server ${id} is not a member. See \`menagerie member list\`` };
 }
 
 function notInSync(memberStates: MemberStates, id: number): MemberPlan {

@@ -11,6 +11,7 @@ import type { HealthFinding, MemberStatus, Overview } from "../../../monitor/typ
 import { printable } from "../../../tools/printable.ts";
 import { formatTable } from "../../../tools/table.ts";
 import { CliExit } from "../../frame/cli-error.ts";
+import { commandLine } from "../../frame/command-hint.ts";
 import { connectOptionsOf, serverOf } from "../../frame/connection.ts";
 import type { Invocation } from "../../frame/definition.ts";
 import type { AdminFlags } from "../../frame/flags.ts";
@@ -86,7 +87,9 @@ export function ensembleStatus(invocation: Invocation<StatusFlags>): Promise<num
         .map((each) => `Not examined: ${each}`),
       ...(isHidden ? hiddenSummaryOf(all, others, isDegraded) : summaryOf(all, others)),
       ...(gap === undefined ? [] : [gap]),
-      ...(findings.length === 0 ? [] : ["menagerie doctor explains each finding, and what to do."]),
+      ...(findings.length === 0
+        ? []
+        : [`${commandLine("doctor", flags)} explains each finding, and what to do.`]),
     ];
     printResult(invocation, json, lines.map(printable));
     return isHealthy ? CliExit.ok : CliExit.failed;
