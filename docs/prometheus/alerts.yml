@@ -195,7 +195,7 @@ groups:
         annotations:
           condition: rule-damaged
           summary: "{{ $labels.instance }}: A member cannot read a stored rule."
-          description: The rule has no effect there. It is damaged, or a newer release has written it. Find it with menagerie rule list, remove it, and add it again.
+          description: The rule has no effect there. It is damaged, or a newer release has written it. Find it with menagerie rule list. If a newer release has written it, upgrade that member. Otherwise remove it, and add it again.
       - alert: MenagerieServerBehind
         expr: menagerie_last_zxid < on (job) group_left () max by (job) (min_over_time(menagerie_last_zxid[3m]) and menagerie_last_zxid % 2 ^ 32 > 0)
         for: 5m
