@@ -112,6 +112,11 @@ test("an ACL is applied to children, and a subtree is copied and moved", async (
   await tab.go("tree/src", "session");
   await tab.press("Edit ACL");
   await tab.see("Apply to children");
+  const read = tab.page.getByRole("dialog").getByRole("checkbox", { name: "Read" });
+  await read.uncheck();
+  await tab.see("There is no administrator, so any client can still read the earlier values");
+  await read.check();
+  await tab.page.getByText("There is no administrator, so").waitFor({ state: "detached" });
   await tabTo("checkbox", "Write", "Space");
   await tabTo("checkbox", "Apply to children", "Space");
   expect(await tab.violations()).toEqual([]);

@@ -148,9 +148,13 @@ describe("earlier values", () => {
         run(`ls -R /zookeeper${flags}`),
         run(`find /zookeeper${flags}`),
         run(`history / -R${flags}`),
+        run(`tree /${flags}`),
+        run(`export /zookeeper${flags}`),
       ];
-      expect(await Promise.all(ways(stranger, "").map(sees))).toEqual(Array(6).fill(isOpen));
-      expect(await Promise.all(ways(root, " --auth root:pw").map(sees))).toEqual(Array(6).fill(true));
+      expect(await Promise.all(ways(stranger, "").map(sees))).toEqual(Array(8).fill(isOpen));
+      expect(await Promise.all(ways(root, " --auth root:pw").map(sees))).toEqual(Array(8).fill(true));
+      const hidden = (await root.countDescendants("/")) - (await stranger.countDescendants("/"));
+      expect(hidden).toBe(isOpen ? 0 : 1);
     },
   );
 });

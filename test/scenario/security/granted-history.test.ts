@@ -1,6 +1,7 @@
 // What a rule with history= gives a team, and what it must not.
 import { describe, expect, test } from "vitest";
 import { digestAcl, parseAcl } from "../../../src/client/index.ts";
+import { directoryWith } from "../../support/cli/directories.ts";
 import { runMenagerie } from "../../support/cli/run-menagerie.ts";
 import {
   firstEvent,
@@ -174,7 +175,7 @@ test("after a move across the boundary, neither team sees the other's values, an
   const at = await now();
   await ann.set("/teams/a/db", "moved");
   await administer("move /teams/a/db /teams/b/db --widen-acls");
-  const { czxid } = await bob.set("/teams/b/db", "moved");
+  const { czxid } = (await bob.exists("/teams/b/db"))!;
   await bob.create("/teams/b/other", { data: "bob-after" });
   for (const path of ["/", "/teams/a", "/teams/b"]) {
     expect(await everythingIn(path, at, (line) => as("ann", line))).not.toContain("bob-after");
@@ -183,6 +184,38 @@ test("after a move across the boundary, neither team sees the other's values, an
   const { code, err } = await as("bob", `undo ${czxid} /teams/b --yes`);
   expect([code, /ask an administrator to undo 0x\w+ for the subtree \/teams\b/.test(err)]).toEqual([1, true]);
   expect(await bob.exists("/teams/b/db")).not.toBeNull();
+});
+
+test("a restore of an earlier backup gives a team nothing that the last owner has written since", async () => {
+  const { as, administer, bob, now } = await teams();
+  const backups = directoryWith();
+  await administer(`backup ${backups}`);
+  await now();
+  await bob.create("/teams/b/db", { data: "s3cr3t" });
+  const at = await now();
+  await bob.delete("/teams/b/db");
+  await administer(`rule replace 1 subtree /teams/b read=${ANN}`);
+  await administer(`rule replace 3 subtree /teams/b history=${ANN}`);
+  await administer(`restore ${backups} --yes`);
+  expect(await everythingIn("/teams/b", at, (line) => as("ann", line))).not.toContain("s3cr3t");
+  await as("ann", "create /teams/b/own own-value");
+  await as("ann", "delete /teams/b/own");
+  expect(await as("ann", "undo /teams/b/own --yes")).toMatchObject({ code: 0 });
+});
+
+test("a team's undo asks only if it opens a znode", async () => {
+  const { as, ann, now } = await teams();
+  await ann.put("/teams/a/app/db", "first");
+  await ann.create("/teams/a/app/key", { data: "key", acl: parseAcl("auth::cdrwa") });
+  const at = await now();
+  expect(await as("ann", "move /teams/a/app /teams/a/next")).toMatchObject({ code: 0 });
+  expect(await as("ann", `undo --from ${at} /teams/a --yes`)).toMatchObject({ code: 0 });
+  await ann.set("/teams/a/app/db", "second");
+  await ann.setAcl("/teams/a/app/db", parseAcl("auth::cdrwa"));
+  const undo = `undo --from ${at} /teams/a/app/db --yes`;
+  expect((await as("ann", undo)).err).toContain("/teams/a/app/db would be open to more clients than now");
+  expect(await as("ann", `${undo} --keep-acls`)).toMatchObject({ code: 0 });
+  expect(String(Buffer.from((await ann.get("/teams/a/app/db")).data!))).toBe("first");
 });
 
 test.each([

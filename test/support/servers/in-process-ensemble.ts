@@ -144,12 +144,27 @@ export class InProcessEnsemble {
     member.server = await startServer(config, { log: member.log, ...ports });
   }
 
-  /** With reconfig the server modifies its configuration files, so they are written only once. */
-  #configOf({ dataDir }: Member, more: Readonly<Record<string, string>>): Config {
+  /** Starts a member with the code of a release. */
+  async startRelease(
+    id: number,
+    release: { configFromEntries: typeof configFromEntries; startServer: typeof startServer },
+  ): Promise<void> {
+    const member = this.member(id);
+    const config = release.configFromEntries(this.#entriesOf(member));
+    member.log = new RecordedLog(this.#changes.note);
+    member.server = await release.startServer(config, { log: member.log });
+  }
+
+  #entriesOf({ dataDir }: Member, more: Readonly<Record<string, string>> = {}): Record<string, string> {
     const lines = Object.fromEntries([...this.#members].map(([sid, { line }]) => [`server.${sid}`, line]));
-    const entries = { ...DEFAULTS, ...lines, ...this.#entries, ...more, dataDir };
+    return { ...DEFAULTS, ...lines, ...this.#entries, ...more, dataDir };
+  }
+
+  /** With reconfig the server modifies its configuration files, so they are written only once. */
+  #configOf(member: Member, more: Readonly<Record<string, string>>): Config {
+    const entries = this.#entriesOf(member, more);
     if (this.#entries.reconfigEnabled !== "true") return configFromEntries(entries);
-    const file = join(dataDir, "zoo.cfg");
+    const file = join(member.dataDir, "zoo.cfg");
     if (!existsSync(file)) {
       const text = Object.entries(entries).map(([key, value]) => `${key}=${value}\n`);
       writeFileSync(file, text.join(""));
