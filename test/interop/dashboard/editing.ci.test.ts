@@ -133,6 +133,7 @@ test("an ACL is applied to children, and a subtree is copied and moved", async (
   await tab.see("/src: it still has children");
   expect(await tab.violations()).toEqual([]);
   await keys("Escape");
+  await closed();
   expect([(await zk.children("/src")).children, await stored("/moved/a/b")]).toEqual([["session"], "deep"]);
 
   await tab.go("tree/moved/a", "deep");
