@@ -1,4 +1,5 @@
 import { setMaxListeners } from "node:events";
+import { nextTurn } from "../../base/pacing.ts";
 import type { Log } from "../../base/ports.ts";
 import {
   problemText,
@@ -31,6 +32,7 @@ export class CommandConnection {
   /** The latest reasons since the last connection. */
   #failures: ServerReason[] = [];
   #failureCount = 0;
+  #awaitsCloseReply = true;
   protected isClosing = false;
 
   /**
@@ -96,12 +98,22 @@ export class CommandConnection {
     return new CallFailure("CONNECTIONLOSS", path, this.#failures);
   }
 
+  /**
+   * Lets `close` send its request without waiting for the reply, which makes up for the round trip of a schema check.
+   * It is only for a session that owns no ephemeral znode and has no write in flight when it closes.
+   */
+  skipCloseReply(): void {
+    this.#awaitsCloseReply = false;
+  }
+
   /** Closes the session. Without a connection it does not wait for a server. */
   async close(): Promise<void> {
     if (this.isClosing) return;
     this.isClosing = true;
     this.#changed();
-    await this.client.close();
+    const closed = this.client.close();
+    // The request reaches the socket within this turn of the event loop.
+    await (this.#awaitsCloseReply ? closed : Promise.race([closed, nextTurn()]));
   }
 
   #changed(): void {

@@ -17,6 +17,8 @@ export interface ShellOptions {
   readonly open: OpenClient;
   /** The options of `open`. With them, `history` queries the other members for users and addresses. */
   readonly optionsFor?: (connectString: string) => ConnectOptions;
+  /** Set if the session ends after one command. */
+  readonly isSingleCommand?: boolean;
   readonly prompt?: HistoricalContext["prompt"];
 }
 

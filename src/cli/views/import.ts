@@ -1,4 +1,4 @@
-import { ImportError, type SubtreeExport } from "../../actions/export/export-format.ts";
+import { absolutePath, ImportError, type SubtreeExport } from "../../actions/export/export-format.ts";
 import { MixtureError } from "../../actions/import/import-plan.ts";
 import {
   type ImportChange,
@@ -6,10 +6,14 @@ import {
   type ImportSubtreeOptions,
   importSubtree,
 } from "../../actions/import/import-subtree.ts";
+import type { IntendedChange } from "../../actions/schemas/check-writes.ts";
+import { intendedWrite } from "../../actions/schemas/import-writes.ts";
 import { VERSIONS_NOTE } from "../../actions/versions-note.ts";
 import { counted } from "../../base/text.ts";
+import { ANY_VERSION } from "../../protocol/any-version.ts";
 import { CliError, CliExit } from "../frame/cli-error.ts";
 import { withProgressBar } from "../print/progress-bar.ts";
+import { requireValid, type SchemaOverride } from "./schema-check.ts";
 import type { ViewContext } from "./view-context.ts";
 import { confirmWidening, type WideningConsent } from "./widening.ts";
 
@@ -32,6 +36,8 @@ export interface ImportRequest
   > {
   readonly root: string;
   readonly consent?: WideningConsent;
+  /** The flags of a command that has `--force`. */
+  readonly override?: SchemaOverride;
   /** What the caller has found in the source. */
   readonly sourceWarnings?: readonly string[];
   /** How many znodes of the source were left out, because they are ephemeral. */
@@ -56,6 +62,7 @@ export async function runImport(
     sourceWarnings = [],
     ephemerals = 0,
     consent,
+    override,
     ...settings
   }: ImportRequest,
   { client, signal, isJson, out, err }: ViewContext,
@@ -83,7 +90,21 @@ export async function runImport(
     await confirmWidening(widening, { ...consent, dryRun }, `Nothing was ${done.toLowerCase()}`, safeAnswer);
     onWarning(widening);
   };
-  const options = { root, existing, dryRun, signal, onWarning, confirmWidening: onWidening } as const;
+  const onPlanned = async (change: ImportChange): Promise<void> => {
+    // A dry run without a choice must find what the import with --overwrite would be refused for.
+    const intended = intendedChange(change, root, keepExisting ? [] : exported.znodes);
+    await requireValid(client, intended, override, `Nothing was ${done.toLowerCase()}`);
+    await settings.onPlanned?.(change);
+  };
+  const options = {
+    root,
+    existing,
+    dryRun,
+    signal,
+    onWarning,
+    onPlanned,
+    confirmWidening: onWidening,
+  } as const;
   const counts = await withProgressBar(verb, isJson, (onProgress) =>
     importSubtree(client, exported, { ...settings, ...options, onProgress, onUnpruned }),
   ).catch((error: unknown) => {
@@ -106,6 +127,22 @@ export async function runImport(
   const notes = created > 0 && settings.files === undefined ? [VERSIONS_NOTE] : undefined;
   if (notes) err(`Note: ${VERSIONS_NOTE}.`);
   return { path: root, dryRun, ...counts, ...(notes && { notes }), ...(warnings.length > 0 && { warnings }) };
+}
+
+/** @param source its znodes count as written where the plan keeps other data */
+function intendedChange(
+  { plan, pruning }: ImportChange,
+  root: string,
+  source: SubtreeExport["znodes"],
+): IntendedChange {
+  const kept = new Set(plan.kept);
+  const overwrites = (kept.size === 0 ? [] : source)
+    .map((znode) => ({ ...znode, path: absolutePath(root, znode.path), version: ANY_VERSION }))
+    .filter(({ path }) => kept.has(path));
+  return {
+    writes: [...plan.writes, ...overwrites].map(intendedWrite),
+    deleted: pruning?.levels.flat().map(({ path }) => path),
+  };
 }
 
 /** Adds to an ImportError that nothing was written. Returns any other error unchanged. */

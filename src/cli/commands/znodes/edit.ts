@@ -13,11 +13,12 @@ import type { Variables } from "../../installation/script-environment.ts";
 import { statJson } from "../../print/stat-text.ts";
 import { CallFailure } from "../../session/failure.ts";
 import { withSession } from "../../session/with-session.ts";
+import { requireValid, type SchemaOverride } from "../../views/schema-check.ts";
 
 const LINE_FEED = 0x0a;
 
 /** `menagerie edit`. If the result cannot be stored, its file is kept, so that no typing is lost. */
-export function edit(invocation: Invocation<SessionFlags>): Promise<number> {
+export function edit(invocation: Invocation<SessionFlags & SchemaOverride>): Promise<number> {
   return withSession(invocation, async ({ client, out }) => {
     const path = checkPath(invocation.args[0]!);
     const { data, stat } = await client.get(path, { linearizable: true });
@@ -49,10 +50,15 @@ export function edit(invocation: Invocation<SessionFlags>): Promise<number> {
     }
     let result = stat;
     try {
-      // A znode that was deleted and created again may have the same version.
-      if (isChanged && (await client.get(path, { linearizable: true })).stat.czxid !== stat.czxid)
-        throw new CallFailure("BADVERSION", path);
-      if (isChanged) result = await client.set(path, after, { version: stat.version });
+      if (isChanged) {
+        const [current] = await Promise.all([
+          client.get(path, { linearizable: true }),
+          requireValid(client, { writes: [{ path, data: after }] }, invocation.flags),
+        ]);
+        // A znode that was deleted and created again may have the same version.
+        if (current.stat.czxid !== stat.czxid) throw new CallFailure("BADVERSION", path);
+        result = await client.set(path, after, { version: stat.version });
+      }
     } catch (error) {
       const known = menagerieError(error);
       throw known

@@ -68,6 +68,7 @@ export async function importCommand(invocation: Invocation<ImportCommandFlags>):
       prunes: flags.prune,
       prefersAtomic: true,
       sourceWarnings,
+      override: flags,
       consent: { widenAcls: flags.widenAcls, yes: flags.yes, prompt },
       ...source.settings,
       ...(acl !== undefined && { acl: aclToEntries(aclArgument(acl, root)) }),

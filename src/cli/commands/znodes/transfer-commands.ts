@@ -12,10 +12,11 @@ import { checkPath } from "../../frame/path-check.ts";
 import { withProgressBar } from "../../print/progress-bar.ts";
 import { type SessionContext, withSession } from "../../session/with-session.ts";
 import { type ImportRequest, runImport } from "../../views/import.ts";
+import type { SchemaOverride } from "../../views/schema-check.ts";
 import { confirmWidening } from "../../views/widening.ts";
 import { aclArgument } from "./write-commands.ts";
 
-export interface ImportFlags extends SessionFlags {
+export interface ImportFlags extends SessionFlags, SchemaOverride {
   readonly overwrite?: boolean;
   readonly keepExisting?: boolean;
   readonly dryRun?: boolean;
@@ -60,6 +61,7 @@ export async function copy(invocation: Invocation<ImportFlags>): Promise<number>
         acl,
         ephemerals,
         origin,
+        override: flags,
         consent: { widenAcls, prompt },
         async onPlanned() {
           if (!dryRun) context.deferTermination();

@@ -19,14 +19,15 @@ import { withProgressBar } from "../../print/progress-bar.ts";
 import { statJson } from "../../print/stat-text.ts";
 import { CallFailure, nextSteps } from "../../session/failure.ts";
 import { withSession } from "../../session/with-session.ts";
+import { requireValid, type SchemaOverride } from "../../views/schema-check.ts";
 
-export interface SetFlags extends SessionFlags {
+export interface SetFlags extends SessionFlags, SchemaOverride {
   readonly file?: string;
   readonly create?: boolean;
   readonly ifVersion?: number;
 }
 
-export interface CreateFlags extends SessionFlags {
+export interface CreateFlags extends SessionFlags, SchemaOverride {
   readonly file?: string;
   readonly parents?: boolean;
   readonly sequential?: boolean;
@@ -83,9 +84,11 @@ export async function set(invocation: Invocation<SetFlags>): Promise<number> {
   const data = await dataOf(invocation);
   if (data === undefined)
     throw new CliError('The data is missing. Give it as an argument ("" for none) or with --file.');
-  return withSession(invocation, async ({ client }) => {
+  return withSession(invocation, async ({ client, connection }) => {
+    connection.skipCloseReply();
     const path = checkPath(invocation.args[0]!);
     const { create, ifVersion: version } = invocation.flags;
+    await requireValid(client, { writes: [{ path, data }] }, invocation.flags);
     if (!create) return { path, stat: statJson(await client.set(path, data, { version })) };
     const written = await createOrReplace(client, path, data, { parents: true });
     return { path, stat: statJson(written.stat), created: written.isCreated };
@@ -99,11 +102,15 @@ export async function create(invocation: Invocation<CreateFlags>): Promise<numbe
   if (data === null && invocation.isInputRedirected?.())
     throw new CliError('To store standard input, write --file -. To store no data, give "" as the argument.');
   return withSession(invocation, async (context) => {
+    context.connection.skipCloseReply();
     const path = args[0]!;
     checkPath(path, flags.sequential ? "sequential" : "path");
     const acl = flags.acl === undefined ? OPEN_ACL : aclArgument(flags.acl, path);
     const ttl = flags.ttl === undefined ? {} : { ttlMs: Math.round(flags.ttl * 1000) };
     const options = { data, acl, mode: modeOf(flags), ...ttl };
+    // The name of a sequential znode is not known yet.
+    if (!flags.sequential && data !== null)
+      await requireValid(context.client, { writes: [{ path, data, isNew: true }] }, flags);
     const created = await context.client[flags.parents ? "createAll" : "create"](path, options).catch(
       (error: unknown) => {
         if (isCode(error, "UNIMPLEMENTED") && flags.ttl !== undefined)

@@ -11,6 +11,7 @@ import {
   type SessionFlags,
 } from "../../frame/flags.ts";
 import { seconds, wholeNumber } from "../../frame/values.ts";
+import type { SchemaOverride } from "../../views/schema-check.ts";
 
 /** The argument of a command about one znode. */
 export const PATH: ArgumentDefinition = { syntax: "<path>", description: "the znode", complete: "znode" };
@@ -36,6 +37,10 @@ const EXISTING_FLAGS: readonly FlagDefinition[] = [
 const WIDEN_FLAG: FlagDefinition = {
   syntax: "--widen-acls",
   description: "confirm that znodes become open to more clients than their source or their nearest ancestor",
+};
+const FORCE_FLAG: FlagDefinition = {
+  syntax: "--force",
+  description: "skip the check of the data against the JSON Schema in PATH.schema.json",
 };
 const EXISTING_NOTE =
   "If an existing znode has other data, nothing is written without --overwrite or --keep-existing.";
@@ -66,6 +71,7 @@ export const set = defineCommand<SetFlags>({
       description: "create the znode and its parents if they do not exist",
       conflicts: ["ifVersion"],
     },
+    FORCE_FLAG,
     ...SESSION_FLAGS,
   ],
   examples: [
@@ -75,14 +81,14 @@ export const set = defineCommand<SetFlags>({
   run: async (invocation) => (await writes()).set(invocation),
 });
 
-export const edit = defineCommand<SessionFlags>({
+export const edit = defineCommand<SessionFlags & SchemaOverride>({
   name: "edit",
   group: "data",
   summary: "change the data of a znode in your editor",
   details:
-    "The editor is $VISUAL or $EDITOR. If another client changes the znode meanwhile, nothing is stored and your version is kept in a file. A final line break that the data did not have is removed.",
+    "The editor is $VISUAL or $EDITOR. If another client changes the znode meanwhile, or your version violates its schema, nothing is stored and your version is kept in a file. A final line break that the data did not have is removed.",
   args: [PATH],
-  flags: SESSION_FLAGS,
+  flags: [FORCE_FLAG, ...SESSION_FLAGS],
   examples: ["menagerie edit /config/app"],
   run: async (invocation) => (await import("../../commands/znodes/edit.ts")).edit(invocation),
 });
@@ -110,6 +116,7 @@ export const create = defineCommand<CreateFlags>({
       parse: seconds(0.001, 1_000_000_000),
     },
     { syntax: "--acl <acl>", description: `${ACL_SYNTAX} (default: world:anyone:cdrwa)` },
+    FORCE_FLAG,
     ...SESSION_FLAGS,
   ],
   examples: ["menagerie create -p /config/color blue", "menagerie create -s /jobs/job- --file job.json"],
@@ -211,6 +218,7 @@ export const importTree = defineCommand<ImportCommandFlags>({
         "the ACL of all new znodes (default: that in the source, or else open; within a directory, the parent's)",
     },
     WIDEN_FLAG,
+    FORCE_FLAG,
     DRY_RUN_FLAG,
     { syntax: "--exit-code", description: "with --dry-run: exit with 3 if there are differences" },
     ...SESSION_FLAGS,
@@ -249,6 +257,7 @@ export const copy = defineCommand<ImportFlags>({
     ...EXISTING_FLAGS,
     { syntax: "--acl <acl>", description: "the ACL of all new znodes (default: that in the source)" },
     WIDEN_FLAG,
+    FORCE_FLAG,
     DRY_RUN_FLAG,
     ...SESSION_FLAGS,
     ...DESTINATION_FLAGS,

@@ -16,6 +16,7 @@ import { CliError, CliExit } from "../../frame/cli-error.ts";
 import { checkPath } from "../../frame/path-check.ts";
 import { withProgressBar } from "../../print/progress-bar.ts";
 import { statJson, statLines } from "../../print/stat-text.ts";
+import { requireValid } from "../../views/schema-check.ts";
 import type { CommandContext, ShellCommand } from "../command.ts";
 import { readAcl } from "../output/acl-text.ts";
 import { deprecation, errorText, keeperErrorCode } from "../output/error-text.ts";
@@ -62,6 +63,10 @@ export const create: ShellCommand = {
     checkPath(path, args.has("s") ? "sequential" : "path");
     rejectEmptyAcl(acl, context);
     checkedTypedAcl(acl, path);
+    if (context.shell.options.isSingleCommand && !args.has("e")) context.connection.skipCloseReply();
+    // The name of a sequential znode is not known yet.
+    if (!args.has("s") && data !== null)
+      await requireValid(context.client, { writes: [{ path, data, isNew: true }] }, undefined);
     try {
       const created = await context.client.create(path, { data, mode, acl, ttlMs });
       context.err(`Created ${created.path}`);
@@ -130,7 +135,9 @@ export const set: ShellCommand = {
       version = readVersion(versionArg);
     }
     const data = args.has("b") ? fromBase64(text) : text;
-    const stat = await context.client.set(checkPath(path), data, { version });
+    if (context.shell.options.isSingleCommand) context.connection.skipCloseReply();
+    await requireValid(context.client, { writes: [{ path: checkPath(path), data }] }, undefined);
+    const stat = await context.client.set(path, data, { version });
     if (args.has("s")) for (const line of statLines(stat)) context.out(line);
     return { path, stat: statJson(stat) };
   },

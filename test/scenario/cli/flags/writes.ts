@@ -53,9 +53,20 @@ function widens(line: (t: FlagWorld) => string) {
   };
 }
 
+/** The command writes `t.path/a` although its schema allows nothing. */
+function forces(line: (t: FlagWorld) => string): FlagCase {
+  return async (t) => {
+    await t.zk.create(`${t.path}/a.schema.json`, { data: "false" });
+    expect((await t.run(line(t))).err).toContain("does not match");
+    await t.ok(`${line(t)} --force`);
+    expect(await textOf(t, "/a")).not.toBe("");
+  };
+}
+
 export default {
   set: {
     line: (t) => `set ${t.path} new`,
+    "--force": forces((t) => `set ${t.path}/a new --create`),
     async "--file"(t) {
       await t.ok(`set ${t.path} --file ${t.file("value", "new")}`);
       expect(await textOf(t)).toBe("new");
@@ -70,9 +81,20 @@ export default {
       expect(await textOf(t, "/a/b")).toBe("new");
     },
   },
-  edit: { line: (t) => `edit ${t.path}` },
+  edit: {
+    line: (t) => `edit ${t.path}`,
+    async "--force"(t) {
+      await t.zk.create(`${t.path}/a.schema.json`, { data: "false" });
+      await t.zk.create(`${t.path}/a`);
+      const variables = { EDITOR: "echo new >" };
+      expect((await t.run(`edit ${t.path}/a`, { variables })).err).toContain("does not match");
+      await t.ok(`edit ${t.path}/a --force`, { variables });
+      expect(await textOf(t, "/a")).toBe("new");
+    },
+  },
   create: {
     line: (t) => `create ${t.path}/a`,
+    "--force": forces((t) => `create ${t.path}/a new`),
     async "--file"(t) {
       await t.ok(`create ${t.path}/a --file -`, { input: "new" });
       expect(await textOf(t, "/a")).toBe("new");
@@ -137,6 +159,7 @@ export default {
       await t.ok(`import ${exportFile(t, t.path)} --keep-existing`);
       expect(await textOf(t)).toBe(before);
     },
+    "--force": forces((t) => `import ${exportFile(t, `${t.path}/a`)}`),
     "--prune": prunes,
     "--yes": prunes,
     async "--acl"(t) {
@@ -150,6 +173,7 @@ export default {
     "--dry-run": changesNothing((t) => `import ${exportFile(t, `${t.path}/a`)}`),
   },
   copy: {
+    "--force": forces((t) => `copy ${t.path}/a.schema.json ${t.path}/a`),
     line: (t) => `copy ${t.path} ${t.path}/copy`,
     async "--overwrite"(t) {
       await t.zk.create(`${t.path}/a`, { data: "new" });
