@@ -115,6 +115,15 @@ groups:
           summary: The service {{ $labels.path }} has disappeared after it had no instances
           description: >-
             Start an instance. If you have retired the service, silence this alert, which ends after six hours.
+      - alert: MenagerieConfigurationInvalid
+        expr: menagerie_app_configuration_invalid == 1
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.path }} violates its JSON Schema, or cannot be checked against it"
+          description: >-
+            Running instances keep their old value, but the next one may fail to start. menagerie apps names the field.
+            Correct the value or the schema, or undo the change.
       - alert: MenagerieApplicationSearchIncomplete
         expr: menagerie_apps_search_complete == 0
         for: 5m

@@ -1,3 +1,4 @@
+import type { Configuration } from "./configurations.ts";
 import type { Application } from "./types.ts";
 
 /** The result of a search, as far as the gauges need it. */
@@ -8,6 +9,7 @@ export interface Measured {
   readonly timeMs: number;
   readonly isComplete: boolean;
   readonly applications: readonly Application[];
+  readonly configurations?: readonly Configuration[];
 }
 
 type Gauge = readonly [
@@ -76,7 +78,14 @@ const GAUGES: readonly Gauge[] = [
 ];
 
 /** The gauges in Prometheus's text format, without timestamps, which node_exporter's text files must not have. */
-export function formatGauges({ root, ensemble, timeMs, isComplete, applications }: Measured): string {
+export function formatGauges({
+  root,
+  ensemble,
+  timeMs,
+  isComplete,
+  applications,
+  configurations = [],
+}: Measured): string {
   const family = (name: string, help: string, samples: readonly string[]): string[] =>
     samples.length === 0
       ? []
@@ -114,6 +123,13 @@ export function formatGauges({ root, ensemble, timeMs, isComplete, applications 
         each.kind === "queue" && each.paused !== null
           ? `{${labelsOf(each)},by=${quoted(each.paused.pausedBy)}} ${each.paused.pausedAtMs / 1000}`
           : [],
+      ),
+    ),
+    family(
+      "menagerie_app_configuration_invalid",
+      "1 if the value violates its JSON Schema, or cannot be checked against it.",
+      configurations.map(
+        ({ path, problem }) => `{${origin},kind="configuration",path=${quoted(path)}} ${+(problem !== null)}`,
       ),
     ),
   ];

@@ -1,4 +1,5 @@
 import { ActionError } from "../actions/action-error.ts";
+import { valuePathOf } from "../actions/schemas/schema-path.ts";
 import { inParallel } from "../base/concurrency.ts";
 import { performance, sleep } from "../base/real-time.ts";
 import type { Client } from "../client/index.ts";
@@ -21,6 +22,8 @@ export interface SearchOptions {
   /** Paths whose children are all services. */
   readonly registries?: readonly string[] | undefined;
   readonly thresholds?: Thresholds | undefined;
+  /** Called with the path of each znode below the root that has a JSON Schema, whether or not that znode exists. */
+  readonly onConfiguration?: ((path: string) => void) | undefined;
   readonly signal?: AbortSignal | undefined;
 }
 
@@ -179,6 +182,10 @@ class Search {
     const children = place.children.filter(
       ({ name, path }) => !visit.own.has(name) && this.#client.chroot + path !== SYSTEM_PATH,
     );
+    for (const child of children) {
+      const path = valuePathOf(child.path);
+      if (path !== undefined) this.#options.onConfiguration?.(path);
+    }
     this.#searched += children.length + place.denied.length;
     visit.seen += place.children.length + place.denied.length;
     if (depth === this.#options.levels) return;

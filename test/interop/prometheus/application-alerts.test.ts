@@ -53,6 +53,10 @@ test("promtool accepts the command's gauges, and each rule fires for its own fau
   const zk = await server.client();
   await startBrokenShop(zk, "/shop");
   await addDeadLetters(zk, '/shop/a"b\\c', 1);
+  for (const [name, fee] of Object.entries({ fees: "3", limits: 3 })) {
+    await zk.putJson(`/shop/${name}.schema.json`, { properties: { fee: { type: "number" } } });
+    await zk.putJson(`/shop/${name}`, { fee });
+  }
   let text = "";
   const isSettled = async (): Promise<boolean> => {
     text = (await runMenagerie(["apps", "--prometheus", "--server", server.address])).out;
@@ -64,6 +68,7 @@ test("promtool accepts the command's gauges, and each rule fires for its own fau
   promtool(["check", "metrics"], text);
   promtool(["check", "rules", RULES]);
   const recorded = [
+    "ConfigurationInvalid /shop/fees",
     "DeadLetters /shop/orders",
     'DeadLetters /shop/a"b\\c',
     "ScheduledJobFailed /shop/jobs/cleanup",

@@ -1,3 +1,4 @@
+import { type Configuration, checkConfigurations } from "../../../applications/configurations.ts";
 import { formatGauges } from "../../../applications/gauges.ts";
 import { searchApplications } from "../../../applications/search.ts";
 import { type Threshold, unmatchedThresholds } from "../../../applications/thresholds.ts";
@@ -24,7 +25,9 @@ import type { SessionFlags } from "../../frame/flags.ts";
 import { checkPath } from "../../frame/path-check.ts";
 import { menagerieError } from "../../frame/wording.ts";
 import { withSession } from "../../session/with-session.ts";
+import { validateInProcess } from "../../views/schema-check.ts";
 import { jsonLine } from "../../views/view-context.ts";
+import { configurationRow, configurationVerdict } from "./configuration-lines.ts";
 import { sharesRoot, writeGauges } from "./gauge-file.ts";
 
 export interface AppsFlags extends SessionFlags {
@@ -43,6 +46,7 @@ export const READER_OPTIONS: ConnectOptions = { replyBytesMax: 64 * 1024 * 1024 
 
 interface Result {
   readonly applications: readonly Application[];
+  readonly configurations: readonly Configuration[];
   readonly coverage: Coverage;
   /** About the thresholds. */
   readonly warnings: readonly string[];
@@ -52,34 +56,40 @@ interface Result {
 export async function listApplications(invocation: Invocation<AppsFlags>): Promise<number> {
   const { args, flags, output } = invocation;
   const root = args[0]!;
-  const publish = async (applications: readonly Application[], isComplete: boolean): Promise<void> => {
+  const publish = async (
+    found: Pick<Result, "applications" | "configurations">,
+    isComplete: boolean,
+  ): Promise<void> => {
     const ensemble = await ensembleOf(root, invocation);
-    const text = formatGauges({ root, ensemble, timeMs: wallMs(), isComplete, applications });
+    const text = formatGauges({ root, ensemble, timeMs: wallMs(), isComplete, ...found });
     if (flags.prometheus) output.out(text);
     if (flags.prometheusFile !== undefined) await writeGauges(flags.prometheusFile, text);
   };
-  const { applications, coverage, warnings } = await search(root, invocation).catch(async (error) => {
+  const result = await search(root, invocation).catch(async (error) => {
     // The gauges of an earlier search must not go on reporting that all is well.
-    await publish([], false);
+    await publish({ applications: [], configurations: [] }, false);
     const known = error instanceof CliError ? error : menagerieError(error);
     // The exit code 1 means that an application has a problem.
     throw known?.exitCode === CliExit.failed
       ? new CliError(known.message, NOT_EXAMINED, known.code)
       : (known ?? error);
   });
-  await publish(applications, coverage.isComplete);
-  const hasProblems = applications.some(({ problems }) => problems.length > 0);
+  const { applications, configurations, coverage, warnings } = result;
+  await publish(result, coverage.isComplete);
+  const hasProblems =
+    applications.some(({ problems }) => problems.length > 0) ||
+    configurations.some(({ problem }) => problem !== null);
   if (flags.json) {
     const { isComplete, denied, cutShort } = coverage;
     const healthy = isComplete && !hasProblems;
     const states = applications.map((each) => ({ state: stateOf(each).toLowerCase(), ...each }));
     output.out(
-      `${jsonLine({ root, timeMs: wallMs(), healthy, isComplete, denied, cutShort, warnings, applications: states })}\n`,
+      `${jsonLine({ root, timeMs: wallMs(), healthy, isComplete, denied, cutShort, warnings, applications: states, configurations })}\n`,
     );
   } else if (flags.prometheus)
     for (const line of [...gapsOf(coverage), ...warnings.map(warningLine)])
       output.err(`${printable(line)}\n`);
-  else output.out(`${linesOf({ applications, coverage, warnings }, flags).join("\n")}\n`);
+  else output.out(`${linesOf(result, flags).join("\n")}\n`);
   if (hasProblems) return CliExit.failed;
   return coverage.isComplete ? CliExit.ok : NOT_EXAMINED;
 }
@@ -87,9 +97,13 @@ export async function listApplications(invocation: Invocation<AppsFlags>): Promi
 async function search(root: string, invocation: Invocation<AppsFlags>): Promise<Result> {
   const { searchLimit: searchedMax, registry: registries = [] } = invocation.flags;
   const { warnWaiting: waiting, warnTaken: taken, warnLastRun: lastRun } = invocation.flags;
-  const options = { searchedMax, registries, thresholds: { waiting, taken, lastRun } };
+  // The schema of the root lies outside the search.
+  const configured = new Set([root]);
+  const onConfiguration = (path: string): void => void configured.add(path);
+  const options = { searchedMax, registries, onConfiguration, thresholds: { waiting, taken, lastRun } };
   for (const path of [root, ...registries]) checkPath(path);
   const found: Application[] = [];
+  let configurations: Configuration[] = [];
   let coverage: Coverage | undefined;
   await withSession(
     invocation,
@@ -99,11 +113,12 @@ async function search(root: string, invocation: Invocation<AppsFlags>): Promise<
         for (const application of step.applications) found.push(application);
         coverage = step.coverage;
       }
+      configurations = await checkConfigurations(client, configured, validateInProcess, signal);
     },
     READER_OPTIONS,
   );
   const warnings = unmatchedThresholds(options.thresholds, found);
-  return { applications: problemsFirst(found), coverage: coverage!, warnings };
+  return { applications: problemsFirst(found), configurations, coverage: coverage!, warnings };
 }
 
 function warningLine(text: string): string {
@@ -119,7 +134,7 @@ async function ensembleOf(
   return (await sharesRoot(flags.prometheusFile, root)) ? serverOf(flags, variables) : undefined;
 }
 
-function linesOf({ applications, coverage, warnings }: Result, flags: AppsFlags): string[] {
+function linesOf({ applications, configurations, coverage, warnings }: Result, flags: AppsFlags): string[] {
   const nowMs = wallMs();
   const rows = applications.map((each) =>
     [
@@ -129,11 +144,14 @@ function linesOf({ applications, coverage, warnings }: Result, flags: AppsFlags)
       [...findingsOf(each), activityOf(each, nowMs)].filter(Boolean).join(". "),
     ].map(printable),
   );
+  for (const each of configurations) rows.push(configurationRow(each).map(printable));
+  rows.sort(([a], [b]) => +(b === "Problem") - +(a === "Problem"));
   const table =
     rows.length === 0 ? [] : [...formatTable([["STATE", "KIND", "PATH", "DETAILS"], ...rows]), ""];
   const queue = applications.find((each) => each.kind === "queue" && each.deadLetters > 0);
   const notes = [
     `${verdictOf(applications, coverage, warnings.length)}.`,
+    ...configurationVerdict(configurations),
     ...warnings.map(warningLine),
     ...gapsOf(coverage),
   ];
