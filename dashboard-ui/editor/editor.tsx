@@ -3,7 +3,9 @@ import { Compartment, EditorState } from "@codemirror/state";
 import { EditorView } from "@codemirror/view";
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import { Text } from "../components/links.tsx";
+import type { DraftFault } from "../schemas/use-draft-check.ts";
 import type { Language } from "../values/syntax.ts";
+import { rangeOfField } from "./field-range.ts";
 import { formatted, issueOf } from "./languages.ts";
 import { BASICS, HIGHLIGHTERS, issueMarks } from "./setup.ts";
 
@@ -18,18 +20,26 @@ interface EditorProps {
   language: Language;
   rows: number;
   takesFocus: boolean;
+  /** How a recent text violates its schema. */
+  fault: DraftFault | undefined;
   onChange(text: string): void;
 }
 
-/** CodeMirror, with a line that reports the first syntax error. */
-export function Editor({ initial, language, rows, takesFocus, onChange }: EditorProps) {
+/** CodeMirror, with a line that reports the first syntax error, or else a violation of the schema. */
+export function Editor({ initial, language, rows, takesFocus, fault, onChange }: EditorProps) {
   const host = useRef<HTMLDivElement>(null);
   const view = useRef<EditorView>(null);
   const [highlighter, marks] = useMemo(() => [new Compartment(), new Compartment()] as const, []);
   const [text, setText] = useState(initial);
   const [checked, setChecked] = useState(initial);
   const [unformattable, setUnformattable] = useState<string | undefined>(undefined);
-  const issue = useMemo(() => issueOf(language, checked), [language, checked]);
+  const syntaxIssue = useMemo(() => issueOf(language, checked), [language, checked]);
+  const range = useMemo(() => {
+    if (syntaxIssue !== undefined) return { from: syntaxIssue.offset, to: syntaxIssue.offset + 1 };
+    // The text may be too deeply nested to be parsed again.
+    const isLocatable = fault?.field && fault.text === checked && issueOf("JSON", checked) === undefined;
+    return isLocatable ? rangeOfField(checked, fault.field!) : undefined;
+  }, [syntaxIssue, fault, checked]);
 
   useLayoutEffect(() => {
     // In a shadow root CodeMirror adopts style sheets. Elsewhere it adds a <style>, which our CSP forbids.
@@ -62,9 +72,9 @@ export function Editor({ initial, language, rows, takesFocus, onChange }: Editor
     return () => clearTimeout(timer);
   }, [text]);
   useEffect(() => {
-    const extension = issue !== undefined && text === checked ? issueMarks(view.current!, issue.offset) : [];
+    const extension = range && text === checked ? issueMarks(view.current!, range.from, range.to) : [];
     view.current!.dispatch({ effects: marks.reconfigure(extension) });
-  }, [issue, text === checked]);
+  }, [range, text === checked]);
 
   const format = (): void => {
     const result = formatted(language, text);
@@ -76,13 +86,14 @@ export function Editor({ initial, language, rows, takesFocus, onChange }: Editor
   };
   const goToIssue = (): void => {
     view.current!.dispatch({
-      selection: { anchor: Math.min(issue!.offset, text.length) },
+      selection: { anchor: Math.min(range!.from, text.length) },
       scrollIntoView: true,
     });
     view.current!.focus();
   };
   const status =
-    issue?.describe(checked) ??
+    syntaxIssue?.describe(checked) ??
+    fault?.message ??
     (unformattable === text
       ? "Not formatted, because that would change a value or a comment."
       : language === "Text" || checked === ""
@@ -92,10 +103,10 @@ export function Editor({ initial, language, rows, takesFocus, onChange }: Editor
     <>
       <div ref={host} class="editor" style={{ "--editor-height": `${rows * 20 + 8}px` }} />
       <div class="editor-status">
-        <p role="status" class={issue ? "bad" : "plain"}>
+        <p role="status" class={syntaxIssue || fault ? "bad" : "plain"}>
           <Text>{status}</Text>
         </p>
-        {issue && (
+        {range && (
           <button type="button" onClick={goToIssue}>
             Go to error
           </button>

@@ -70,10 +70,13 @@ export const BASICS: Extension = [
   THEME,
 ];
 
-/** Marks the line and the character of a syntax error. */
-export function issueMarks({ state: { doc } }: EditorView, offset: number): Extension {
+/** Marks the line of an error, and its characters up to `end`. */
+export function issueMarks({ state: { doc } }: EditorView, offset: number, end = offset + 1): Extension {
   const line = doc.lineAt(Math.min(offset, doc.length));
   const marks = [Decoration.line({ class: "cm-issue-line" }).range(line.from)];
-  if (offset < line.to) marks.push(Decoration.mark({ class: "cm-issue" }).range(offset, offset + 1));
+  if (offset < line.to)
+    marks.push(
+      Decoration.mark({ class: "cm-issue" }).range(offset, Math.min(Math.max(end, offset + 1), doc.length)),
+    );
   return EditorView.decorations.of(Decoration.set(marks, true));
 }

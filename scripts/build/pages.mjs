@@ -34,7 +34,7 @@ export async function buildPages(root, out) {
     logLevel: "warning",
   });
   const files = Object.fromEntries(outputFiles.map(({ path, text }) => [basename(path), text]));
-  const chunks = await buildScripts(root);
+  const chunks = (await Promise.all([buildScripts(root), buildWorker(root)])).flat();
   for (const { fileName, code } of chunks) files[fileName] = code;
   await mkdir(join(out, "vendor"), { recursive: true });
   await writeFile(
@@ -51,24 +51,35 @@ export async function buildPages(root, out) {
  * Bundles the scripts. esbuild would move the code that on-demand chunks share with the entry into a further file, and
  * so add a request to the first view. The hash keeps a page that outlives an upgrade from loading a newer chunk.
  */
-async function buildScripts(root) {
+function buildScripts(root) {
+  return bundleScript(
+    root,
+    { dashboard: "dashboard-ui/main.tsx" },
+    {
+      format: "esm",
+      // Without this group, whether shared code stays in the entry depends on the order of the imports.
+      codeSplitting: { groups: [{ name: "dashboard", tags: ["$initial"] }] },
+      chunkFileNames: "chunks/[name]-[hash].js",
+    },
+  );
+}
+
+/** The worker that checks JSON Schemas has no document, so it must not share a chunk with the pages. */
+function buildWorker(root) {
+  return bundleScript(root, { "chunks/schema-worker": "dashboard-ui/schemas/worker.ts" }, { format: "iife" });
+}
+
+async function bundleScript(root, input, outputOptions) {
   const bundle = await rolldown({
     cwd: root,
-    input: { dashboard: "dashboard-ui/main.tsx" },
+    input,
     platform: "browser",
     preserveEntrySignatures: false,
     tsconfig: join(root, "dashboard-ui/tsconfig.json"),
     transform: { target: BROWSERS },
     onLog: rejectUnresolved,
   });
-  const { output } = await bundle.generate({
-    format: "esm",
-    minify: true,
-    comments: false,
-    // Without this group, whether shared code stays in the entry depends on the order of the imports.
-    codeSplitting: { groups: [{ name: "dashboard", tags: ["$initial"] }] },
-    chunkFileNames: "chunks/[name]-[hash].js",
-  });
+  const { output } = await bundle.generate({ minify: true, comments: false, ...outputOptions });
   await bundle.close();
   return output;
 }

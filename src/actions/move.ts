@@ -11,6 +11,7 @@ import { isWithin } from "./inspect.ts";
 import { type Original, removeOriginal } from "./move-original.ts";
 import { lostPolicies } from "./move-policies.ts";
 import { allEnded, asOneOperation, trackWrites } from "./operation.ts";
+import { valuePathOf } from "./schemas/schema-path.ts";
 import { ADVANCE_MAX } from "./sequence-counter.ts";
 import { originOf } from "./surroundings.ts";
 import { absence, type WidthLimit } from "./walk/paced-walk.ts";
@@ -35,6 +36,8 @@ export interface MoveProgress {
   /** The originals that were not deleted, and the copies that have outlived a deleted original. */
   readonly kept: { readonly path: string; readonly reason: string }[];
   readonly warnings: string[];
+  /** The JSON Schemas in the source of a copy, if there are any. The caller checks them, because this may be a server. */
+  schemas?: readonly string[];
 }
 
 export interface MoveOptions {
@@ -112,6 +115,8 @@ export async function moveSubtree(
     throw rejected(`${source} has ephemeral znodes, which belong to their sessions.`);
 
   const file = { root: source, znodes: read.map(({ znode }) => znode) };
+  const schemas = file.znodes.map(({ path }) => absolutePath(source, path)).filter(valuePathOf);
+  if (keepsSource && dryRun && schemas.length > 0) progress.schemas = schemas;
   let widening: string | undefined;
   const imported = await planImport(clientTarget(client), file, {
     root: destination,

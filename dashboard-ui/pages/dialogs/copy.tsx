@@ -6,6 +6,7 @@ import { Field } from "../../components/controls.tsx";
 import { Dialog } from "../../components/dialog.tsx";
 import { Facts } from "../../components/layout.tsx";
 import { Notice } from "../../components/states.tsx";
+import { requireValidCopy } from "../../schemas/copy-check.ts";
 import { runOperation, stream } from "../../state/api.ts";
 import { openZnode, route } from "../../state/route.ts";
 import { count, plural } from "../../values/format.ts";
@@ -29,7 +30,7 @@ function CopyOrMove({ path, znode: { stat }, verb, onClose }: ZnodeDialogProps &
   const destination = useSignal(isMove ? path : `${path}-copy`);
   const step = useSignal<"choose" | "previewed" | "writing" | "done">("choose");
   const isRunning = useSignal(false);
-  const progress = useSignal<CopyProgress | undefined>(undefined);
+  const progress = useSignal<(CopyProgress & { schemas?: readonly string[] }) | undefined>(undefined);
   const otherAcl = useOtherAcl();
   const widensAcls = useSignal(false);
   const reset = (): void => {
@@ -41,6 +42,11 @@ function CopyOrMove({ path, znode: { stat }, verb, onClose }: ZnodeDialogProps &
     const issue = validatePath(destination.value);
     if (issue !== undefined) throw new Error(`The new path is invalid: ${issue}.`);
     const isPreview = step.value !== "previewed";
+    const checkSchemas = async (to: string) =>
+      isMove || requireValidCopy(path, to, progress.value?.schemas ?? []);
+    if (!isPreview) await checkSchemas(destination.value);
+    // The form stays open for input during that check.
+    if (!isPreview && step.value !== "previewed") return "stay";
     step.value = isPreview ? "choose" : "writing";
     const request = {
       path,
@@ -52,8 +58,10 @@ function CopyOrMove({ path, znode: { stat }, verb, onClose }: ZnodeDialogProps &
       acl: otherAcl.entries(),
       widening: widensAcls.value ? progress.value?.widening : undefined,
     };
-    if (isPreview) for await (const each of stream("copy", request, stop)) progress.value = each;
-    else {
+    if (isPreview) {
+      for await (const each of stream("copy", request, stop)) progress.value = each;
+      await checkSchemas(request.destination);
+    } else {
       // A move counts again before it writes, so its first pieces have lower totals.
       const { total } = progress.value!;
       await runOperation("copy", request, stop, {

@@ -3,6 +3,7 @@ import { type AclEntry, isMasked } from "../../../src/actions/acl-entry.ts";
 import { Choice, Field } from "../../components/controls.tsx";
 import { Dialog } from "../../components/dialog.tsx";
 import { Notice } from "../../components/states.tsx";
+import { requireValid } from "../../schemas/page-check.ts";
 import { call, failureOf } from "../../state/api.ts";
 import { openZnode } from "../../state/route.ts";
 import { toBase64 } from "../../values/bytes.ts";
@@ -29,14 +30,18 @@ export function CreateDialog({ path, znode, onClose }: ZnodeDialogProps) {
     rowsOf([...new Set(znode.acl.map((entry) => (isMasked(entry) ? "auth::cdrwa" : entry)))]),
   );
   const language = useSignal<Language>("Text");
+  const child = childOf(path, name.value);
+  // The name of a sequential znode is not known yet.
+  const isNamed = name.value !== "" && mode.value !== "Sequential" && validatePath(child) === undefined;
+  const target = isNamed ? { path: child, isNew: true } : undefined;
   const create = async () => {
-    const data = toBase64(bytesOfDraft(draft.value));
-    const child = childOf(path, name.value);
+    const bytes = bytesOfDraft(draft.value);
     const issue = validatePath(child);
     if (issue !== undefined) throw new Error(`This name is invalid: ${issue}.`);
+    if (target !== undefined) await requireValid([{ ...target, data: bytes }], "Nothing was created");
     const created = await call("create", {
       path: child,
-      data,
+      data: toBase64(bytes),
       acl: entriesOf(acl.value),
       mode: MODES[mode.value],
     }).catch((error: unknown) => {
@@ -67,7 +72,7 @@ export function CreateDialog({ path, znode, onClose }: ZnodeDialogProps) {
         value={mode.value}
         onChange={(value) => (mode.value = value)}
       />
-      <DataField draft={draft} language={language} rows={5} />
+      <DataField draft={draft} language={language} rows={5} target={target} />
       <AclField rows={acl} />
     </Dialog>
   );

@@ -2,6 +2,7 @@ import { type Signal, useSignal } from "@preact/signals";
 import { Choice } from "../../components/controls.tsx";
 import { OnDemand } from "../../components/on-demand.tsx";
 import { Loading, Notice } from "../../components/states.tsx";
+import { type DraftTarget, useDraftCheck } from "../../schemas/use-draft-check.ts";
 import { bytesOfDraft, type Draft, draftOf, hexDraftOf } from "../../values/draft.ts";
 import { LANGUAGES, type Language, languageOf } from "../../values/syntax.ts";
 
@@ -12,12 +13,15 @@ interface DataFieldProps {
   draft: Signal<Draft>;
   language: Signal<Language>;
   rows: number;
+  /** The znode whose schema applies. */
+  target: DraftTarget | undefined;
   takesFocus?: boolean;
 }
 
 /** Edits data as text in one of the known languages, or as hex. */
-export function DataField({ draft, language, rows, takesFocus = false }: DataFieldProps) {
+export function DataField({ draft, language, rows, target, takesFocus = false }: DataFieldProps) {
   const problem = useSignal("");
+  const fault = useDraftCheck(draft.value, target);
   const hasChosen = useSignal(false);
   const isHex = draft.value.form === "hex";
   const current = language.value;
@@ -64,11 +68,13 @@ export function DataField({ draft, language, rows, takesFocus = false }: DataFie
               language={current}
               rows={rows}
               takesFocus={takesFocus && !hasChosen.peek()}
+              fault={fault}
               onChange={onChange}
             />
           )}
         </OnDemand>
       )}
+      {isHex && fault && <Notice tone="bad">{`${fault.message}.`}</Notice>}
       {problem.value && <Notice tone="warn">{problem.value}</Notice>}
     </div>
   );

@@ -3,6 +3,7 @@ import { useMemo, useRef } from "preact/hooks";
 import type { Znode } from "../../../src/dashboard/shared/api.ts";
 import { Dialog } from "../../components/dialog.tsx";
 import { Notice } from "../../components/states.tsx";
+import { requireValid } from "../../schemas/page-check.ts";
 import { call, failureOf, isUnanswered } from "../../state/api.ts";
 import { fromBase64, toBase64, toHex, utf8Of } from "../../values/bytes.ts";
 import { bytesOfDraft, draftOf } from "../../values/draft.ts";
@@ -30,6 +31,8 @@ export function EditDialog({ path, znode, onClose }: ZnodeDialogProps) {
   const hasLost = base.value !== znode && !isOverOwn;
   const isReviewing = reviewed.value !== undefined;
   const submit = async () => {
+    // Both steps check, because the schema may change during the review.
+    await requireValid([{ path, data: bytesOfDraft(draft.value) }], "Nothing was saved");
     if (!isReviewing) {
       const { form, text } = draft.value;
       const data = toBase64(bytesOfDraft(draft.value));
@@ -108,7 +111,7 @@ export function EditDialog({ path, znode, onClose }: ZnodeDialogProps) {
           </div>
         </>
       ) : (
-        <DataField draft={draft} language={language} rows={hasLost ? 8 : 16} takesFocus />
+        <DataField draft={draft} language={language} rows={hasLost ? 8 : 16} target={{ path }} takesFocus />
       )}
     </Dialog>
   );

@@ -20,10 +20,13 @@ const FIRST_CHARACTERS = 30_000;
 export function DataCard({
   path,
   data,
+  fault,
   action,
 }: {
   path: string;
   data: string | null;
+  /** How the znode violates its schema. */
+  fault?: string | undefined;
   action: ComponentChildren;
 }) {
   const stored = useMemo(() => fromBase64(data), [data]);
@@ -53,6 +56,7 @@ export function DataCard({
   );
   return (
     <Card title="Data" note={note} actions={actions}>
+      {fault && <Notice tone="bad">{fault}</Notice>}
       {problem && <Notice tone="warn">{problem}</Notice>}
       <Content key={view.name} view={view} />
     </Card>

@@ -5,6 +5,7 @@ import { decodedName } from "../../../src/dashboard/shared/child-names.ts";
 import { Text } from "../../components/links.tsx";
 import { OnDemand } from "../../components/on-demand.tsx";
 import { Loaded, Loading, Notice } from "../../components/states.tsx";
+import { useStoredCheck } from "../../schemas/use-stored-check.ts";
 import { call } from "../../state/api.ts";
 import { hrefAt, hrefOf, openZnode } from "../../state/route.ts";
 import { usePoll } from "../../state/use-poll.ts";
@@ -47,6 +48,7 @@ async function reread(path: string, known: Znode | undefined): Promise<Znode> {
 export function ZnodeView({ path, listing }: { path: string; listing: Listing | undefined }) {
   const polled = usePoll<Znode>((known) => reread(path, known), 1000);
   const quota = usePoll(() => call("quota", { path }), 3000).value;
+  const fault = useStoredCheck(path, polled.value?.stat.mzxid);
   const opener = (label: string, name: DialogName, isOffered = mayWrite.value) =>
     isOffered &&
     polled.value &&
@@ -104,7 +106,12 @@ export function ZnodeView({ path, listing }: { path: string; listing: Listing | 
             {listing?.failure && !polled.failure && <Notice tone="warn">{listing.failure.message}</Notice>}
             <ApplicationCards path={path} names={listing?.names} showsChildren />
             <ViewerCards path={path} names={listing?.names} />
-            <DataCard path={path} data={znode.data} action={opener("Edit", "edit", isWritable.value)} />
+            <DataCard
+              path={path}
+              data={znode.data}
+              fault={fault}
+              action={opener("Edit", "edit", isWritable.value)}
+            />
             {znode.stat.numChildren > 0 && <ChildrenCard path={path} stat={znode.stat} />}
             {znode.stat.numChildren > 0 && <UsageCard key={path} path={path} />}
             <StatCard path={path} stat={znode.stat} />
