@@ -80,8 +80,8 @@ test("copy reaches another ensemble, which gets none of the source's credentials
   expect((await run(`copy /copied ${to}`, "", variables)).out).toContain("2 created");
   expect((await target.children("/copied")).children).toEqual(["a"]);
   await target.create("/private", { acl: [{ perms: 31, id: { scheme: "auth", id: "" } }] });
-  expect((await run(`copy /copied /private/x ${to}`, "", variables)).code).toBe(1);
-  expect((await run(`copy /copied /private/x ${to} --to-auth ann:s3cr3t`)).code).toBe(0);
+  expect((await run(`copy /copied /private/x ${to} --widen-acls`, "", variables)).code).toBe(1);
+  expect((await run(`copy /copied /private/x ${to} --widen-acls --to-auth ann:s3cr3t`)).code).toBe(0);
 });
 
 describe("import", () => {
