@@ -1,4 +1,4 @@
-import { type ACL, type Client, type CreateMode, type Data, ZooKeeperError } from "../../client/index.ts";
+import { type ACL, type Client, type CreateMode, type Data, type Stat, ZooKeeperError } from "../../client/index.ts";
 import { ignoreCode, isCode } from "../../protocol/is-code.ts";
 import { childOf, nameOf } from "../../protocol/path.ts";
 import type { Deadline } from "../shared/deadline.ts";
@@ -84,19 +84,21 @@ async function abandon(client: Client, parent: string, prefix: string, deadline:
 /**
  * Tries to create an ephemeral znode that other clients compete for, and resolves with undefined if one of them owns
  * it. The unique `id` is stored as its data and identifies the owner after a lost reply. The parent must exist.
+ * @param create replaces the plain create, such as with a txn that does more
  */
 export async function tryCreateOwned(
   client: Client,
   path: string,
   id: string,
   deadline: Deadline,
+  create = async (): Promise<Stat> =>
+    (await client.create(path, { data: id, mode: "ephemeral", ...deadline.options })).stat,
 ): Promise<OwnedZnode | undefined> {
   let wasReplyLost = false;
   try {
     for (;;) {
       try {
-        const { stat } = await client.create(path, { data: id, mode: "ephemeral", ...deadline.options });
-        return { path, name: nameOf(path), stat, isNameReused: true };
+        return { path, name: nameOf(path), stat: await create(), isNameReused: true };
       } catch (error) {
         if (isCode(error, "NODEEXISTS"))
           return wasReplyLost ? await readOwned(client, path, id, deadline) : undefined;

@@ -11,7 +11,7 @@ interface StoredJob {
 }
 
 /** Whether the handler of the latest attempt has failed. */
-function hasFailed({ version, aversion }: Pick<Stat, "version" | "aversion">): boolean {
+export function hasFailed({ version, aversion }: Pick<Stat, "version" | "aversion">): boolean {
   return version > 0 && aversion >= version;
 }
 

@@ -3,6 +3,7 @@ import {
   type GetResult,
   InvalidDataError,
   type KeeperError,
+  type Stat,
   type Zxid,
 } from "../../client/index.ts";
 import { isCode } from "../../protocol/is-code.ts";
@@ -14,16 +15,36 @@ import type { ErrorSink } from "../shared/report.ts";
 import { ValueFormat, type ValueOptions } from "../shared/value-format.ts";
 import { Wakeup } from "../shared/wakeup.ts";
 import { readStat, readZnode } from "../shared/znode-calls.ts";
+import { claimJob, StaleRead } from "./claim-job.ts";
 import { InvalidItems } from "./item-values.ts";
 import { JobIndex } from "./job-index.ts";
+import { JobReads, type ReadJob } from "./job-reads.ts";
 import { lockItem, lockingPaths } from "./lock-item.ts";
-import type { Batch, Claimer } from "./queue-consumer.ts";
+import { Moment } from "./moment.ts";
+import type { Batch, Claim } from "./queue-consumer.ts";
 import type { PauseWatch } from "./queue-pause.ts";
 import type { TakenItem } from "./taken-item.ts";
 import { QUEUE_ZNODES } from "./worker-layout.ts";
 
-/** A locked job, with its value or with the error that makes it a dead letter. */
-export type TakenJob<T> = TakenItem<{ readonly value: T } | { readonly error: unknown }>;
+/** A job's value, or the error that makes it a dead letter. */
+type Decoded<T> = { readonly value: T } | { readonly error: unknown };
+
+export type TakenJob<T> = TakenItem<Decoded<T>>;
+
+export interface ClaimedJob<T> {
+  readonly job: TakenJob<T>;
+  /** What `admit` has returned, if the claim has counted an attempt. Otherwise the job is only locked. */
+  readonly leave?: () => void;
+}
+
+/** What a worker can take. */
+export interface Slots extends Pick<Batch<never>, "size" | "isParallel"> {
+  /** If an attempt at this job can start at once, admits it and returns the function that ends the admission. */
+  admit(job: Stat): (() => void) | undefined;
+}
+
+/** A job that is ready for its claim, or the reason why it is not. */
+type Candidate<T> = { readonly read: ReadJob; readonly decoded: Decoded<T> } | "unread" | "missed" | "skipped";
 
 type InvalidJobPolicy = "wait" | "leave" | "dead";
 
@@ -32,17 +53,18 @@ const IDLE_MS = 300_000;
 /** With a factor of 2, one worker has most of a burst before those that lost the first race try again. */
 const BATCH_GROWTH = 1.5;
 
-/** Finds and locks the jobs of one worker. */
+/** Finds and claims the jobs of one worker. */
 export class JobSource<T> {
   readonly #client: Client;
   readonly #path: string;
   readonly #format: ValueFormat<T>;
   readonly #onInvalid: InvalidJobPolicy;
-  /** Plain JSON is rarely left to others, only for a long integer, so such a worker locks a job before it reads it. */
+  /** Whether jobs may be left to other workers. Locking and unlocking such a job would wake all of them. */
   readonly #expectsInvalid: boolean;
   readonly #hold: HoldOptions;
   readonly #invalid: InvalidItems;
   readonly #index: JobIndex;
+  readonly #reads: JobReads;
   readonly #changed = new Wakeup();
   /** The highest mzxid of a rejected job. */
   #rejectedZxid: Zxid = ZXID_ZERO;
@@ -50,6 +72,8 @@ export class JobSource<T> {
   #abandonedZxid: Zxid = ZXID_ZERO;
   /** The limit of the next batch. A burst wakes all idle workers, and the fastest must leave jobs for the others. */
   #batchMax = Number.POSITIVE_INFINITY;
+  /** When the last batch arrived. */
+  #lastBatch: Moment | undefined;
 
   constructor(
     client: Client,
@@ -64,22 +88,31 @@ export class JobSource<T> {
     this.#format = new ValueFormat(options);
     this.#onInvalid = onInvalid;
     this.#expectsInvalid = (options.schema ?? options.codec) !== undefined && onInvalid !== "dead";
+    this.#reads = new JobReads(client, path);
     this.#invalid = new InvalidItems("a job is left to other workers", options);
     this.#index = new JobIndex(client, path, this.#changed.notify);
   }
 
-  /** Waits for a job, and locks up to `slots.size()` of the first ones together. */
-  async take(slots: Pick<Batch<never>, "size" | "isParallel">, deadline: Deadline): Promise<TakenJob<T>[]> {
-    const batchOf = (queue: string): Batch<TakenJob<T>> => ({
-      ...slots,
-      size: () => Math.min(slots.size(), Math.floor(this.#batchMax)),
-      claim: this.#claimer(queue, () => slots.size() > 1, deadline),
-      release: (job) => job.release(),
-    });
-    for (;;) {
-      const jobs = await this.#index.claim(batchOf, deadline);
+  /** Waits for a job, and claims up to `slots.size()` of the first ones together. */
+  async take(slots: Slots, deadline: Deadline): Promise<ClaimedJob<T>[]> {
+    let isEager = this.#lastBatch?.isCurrent === true;
+    if (!isEager) this.#reads.forgetJobs();
+    const batchOf = (queue: string) => this.#batchOf(queue, slots, isEager, deadline);
+    for (; ; isEager = false) {
+      if (this.pause.check === undefined) this.#reads.reset();
+      let jobs: ClaimedJob<T>[] | undefined;
+      try {
+        jobs = await this.#index.claim(batchOf, deadline);
+      } catch (error) {
+        if (error instanceof StaleRead) continue;
+        throw error;
+      }
       this.#batchMax = jobs === undefined ? 1 : this.#batchMax * BATCH_GROWTH;
-      if (jobs !== undefined) return jobs;
+      if (jobs !== undefined) {
+        this.#lastBatch = new Moment();
+        return jobs;
+      }
+      this.#reads.reset();
       if (this.#onInvalid !== "wait" || this.#rejectedZxid <= this.#abandonedZxid)
         await this.#changed.wait(deadline);
       else if (await this.#staysIdle(deadline)) {
@@ -95,6 +128,7 @@ export class JobSource<T> {
 
   close(): void {
     this.#index.close();
+    this.#reads.reset();
   }
 
   /** Waits for a change. Resolves with true if there is none for `IDLE_MS`, and no worker is busy with a job. */
@@ -117,33 +151,96 @@ export class JobSource<T> {
     return isIdle;
   }
 
-  #claimer(queue: string, readsAhead: () => boolean, deadline: Deadline): Claimer<TakenJob<T>> {
+  #batchOf(queue: string, slots: Slots, isEager: boolean, deadline: Deadline): Batch<ClaimedJob<T>> {
     const paths = lockingPaths(queue);
-    return async (name, wasSkipped) => {
-      const locking = {
-        ...paths,
-        decodesFirst: this.#expectsInvalid || wasSkipped,
-        decode: this.#decode,
-        readsAhead: readsAhead(),
-        hold: this.#hold,
-      };
-      try {
-        return await lockItem(this.#client, locking, name, deadline);
-      } catch (error) {
-        const path = childOf(paths.items, name);
-        if (!isCode(error, "NOAUTH") || (error as KeeperError).path !== path) throw error;
-        // A job's own ACL must not hold up the others. This read fails if a rule denies the whole queue.
-        await readZnode(this.#client, paths.items, deadline);
-        this.#invalid.report(path, error);
-        return "skipped";
-      }
+    const context = { ...paths, client: this.#client, reads: this.#reads, pause: this.pause, hold: this.#hold };
+    let candidates = new Map<string, PromiseSettledResult<Candidate<T>>>();
+    /** Whether an earlier job of the batch has to wait, so that the others must not start before it. */
+    let isWaiting = false;
+    /** A job that cannot start yet keeps its turn with the lock alone, as it does during a backoff. */
+    const lock = async (name: string, decode = this.#decode): Promise<Claim<ClaimedJob<T>>> => {
+      const locking = { ...paths, decodesFirst: false, readsAhead: true, hold: this.#hold, decode };
+      const locked = await lockItem(this.#client, locking, name, deadline).catch((error) =>
+        this.#skipIfPrivate(paths.items, name, error, deadline),
+      );
+      return typeof locked === "object" ? { item: { job: locked.item } } : locked;
     };
+    const claim = async (name: string): Promise<Claim<ClaimedJob<T>>> => {
+      const candidate = candidates.get(name)!;
+      if (candidate.status === "rejected") throw candidate.reason;
+      if (candidate.value === "unread") {
+        isWaiting = true;
+        return lock(name);
+      }
+      if (typeof candidate.value === "string") return candidate.value;
+      if (this.pause.check === undefined) throw new StaleRead();
+      const { read, decoded } = candidate.value;
+      const isGuarded = read.marker !== undefined || !this.#reads.needsMarker;
+      const leave = isWaiting || !isGuarded || "error" in decoded ? undefined : slots.admit(read.stat);
+      isWaiting = leave === undefined;
+      if (leave !== undefined) {
+        const claimed = await claimJob(context, name, read, decoded, deadline).catch((error) => {
+          leave();
+          throw error;
+        });
+        if (typeof claimed === "object") return { item: { job: claimed.item, leave } };
+        leave();
+        if (claimed !== "refused") return claimed;
+      }
+      return lock(name, async (path, stored) =>
+        stored.stat.mzxid === read.stat.mzxid ? [decoded] : this.#decode(path, stored),
+      );
+    };
+    return {
+      size: () => Math.min(slots.size(), Math.floor(this.#batchMax)),
+      isParallel: slots.isParallel === true,
+      isEager,
+      readAhead: (names) => this.#reads.readAhead(paths.items, names, deadline),
+      prepare: async (names, hasRivals) => {
+        // A rival would take the jobs during the round trip of their reads, so those are sent behind the locks.
+        const locksFirst = hasRivals && !this.#expectsInvalid && this.#rejectedZxid === ZXID_ZERO;
+        const results = await Promise.allSettled(
+          names.map((name): Promise<Candidate<T>> | "unread" =>
+            locksFirst && !this.#reads.has(childOf(paths.items, name))
+              ? "unread"
+              : this.#read(paths.items, name, deadline),
+          ),
+        );
+        // The jobs behind one that cannot be read must not overtake it.
+        const failed = results.findIndex(({ status }) => status === "rejected");
+        if (failed >= 0) results.fill(results[failed]!, failed);
+        candidates = new Map(names.map((name, at) => [name, results[at]!]));
+        isWaiting = false;
+      },
+      claim,
+    };
+  }
+
+  async #read(items: string, name: string, deadline: Deadline): Promise<Candidate<T>> {
+    const path = childOf(items, name);
+    try {
+      const read = await this.#reads.take(path, deadline);
+      const [decoded] = (await deadline.until(this.#decode(path, read))) ?? [];
+      return decoded === undefined ? "skipped" : { read, decoded };
+    } catch (error) {
+      return isCode(error, "NONODE") ? "missed" : this.#skipIfPrivate(items, name, error, deadline);
+    }
+  }
+
+  /** A job's own ACL must not hold up the others. Throws any other error. */
+  async #skipIfPrivate(items: string, name: string, error: unknown, deadline: Deadline): Promise<"skipped"> {
+    const path = childOf(items, name);
+    if (!isCode(error, "NOAUTH") || (error as KeeperError).path !== path) throw error;
+    // This read fails if a rule denies the whole queue.
+    await readZnode(this.#client, items, deadline);
+    this.#invalid.report(path, error);
+    return "skipped";
   }
 
   readonly #decode = async (
     path: string,
     { data, stat }: GetResult,
-  ): Promise<[TakenJob<T>["value"]] | undefined> => {
+  ): Promise<[Decoded<T>] | undefined> => {
     try {
       return [{ value: await this.#format.decode(path, data) }];
     } catch (error) {

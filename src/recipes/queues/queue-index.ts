@@ -39,6 +39,7 @@ export class QueueIndex {
   #nextSequence: number;
   /** The number of items ever created that the index covers. */
   #coveredCount: number;
+  #hasRivals = false;
 
   constructor(reads: QueueReads, stat: Stat, names: readonly string[], locked: Set<string>) {
     this.#reads = reads;
@@ -54,6 +55,11 @@ export class QueueIndex {
   /** The number of items that have ever been created. */
   get createdCount(): number {
     return creationCount(this.#stat) - this.#reads.reservationCount(this.#stat);
+  }
+
+  /** Whether other consumers took items between the last two updates. */
+  get hasRivals(): boolean {
+    return this.#hasRivals;
   }
 
   /** The latest Stat of the items' parent. */
@@ -87,11 +93,13 @@ export class QueueIndex {
     isParallel = false,
   ): Promise<IndexUpdate> {
     const deletedBefore = this.#deletedCount;
+    const takenBefore = this.#takenCount;
     // Where batches are taken, many of the locked items are finished between two updates.
     const tested = [...(isParallel ? this.#locked : this.#claimed), ...this.first(size, skipped)];
     if (isParallel && tested.length * TEST_COST > this.#stat.numChildren) return "stale";
     let existing = await this.#read(tested, deadline);
     const takenCount = this.#takenCount;
+    this.#hasRivals = takenCount > takenBefore;
     let newCount = this.#newCount;
     if (existing !== undefined && newCount > 0 && this.#reads.reservationCount(this.#stat) > 0) {
       existing = await this.#addReserved(this.first(size + LOOKAHEAD, skipped), deadline);

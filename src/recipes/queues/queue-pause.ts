@@ -88,6 +88,11 @@ export class PauseWatch {
     return this.#read.isPaused;
   }
 
+  /** Makes the next call of {@link resumed} read the pause again. */
+  invalidate(): void {
+    this.#read = undefined;
+  }
+
   /** The operation that fails if the queue is paused after the last read, or undefined if it may be paused already. */
   get check(): WriteOp | undefined {
     // A znode that has been deleted and restored can have the same version with other data.

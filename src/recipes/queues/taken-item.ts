@@ -15,12 +15,14 @@ import type { OwnedZnode } from "../shared/deletion.ts";
 import { isInterrupted, outcomeOf } from "../shared/retry.ts";
 import { identify, keepOutcomeOf, writeTo } from "../shared/writes.ts";
 
-/** An item as it was read after locking it. */
+/** An item as it was when it was locked. */
 interface Entry<T> {
   readonly path: string;
   readonly data: Uint8Array;
   readonly value: T;
   readonly stat: Stat;
+  /** Whether the txn that created the lock has also incremented the item's version. */
+  readonly isCounted?: boolean;
 }
 
 /** An item that this process has locked. `await using` returns it to the queue unless it was consumed. */
@@ -44,7 +46,9 @@ export class TakenItem<T = Uint8Array> implements AsyncDisposable {
   #isIdle = false;
 
   /** @internal */
-  constructor(client: Client, { path, data, value, stat }: Entry<T>, lock: OwnedZnode, options: HoldOptions) {
+  constructor(client: Client, entry: Entry<T>, lock: OwnedZnode, options: HoldOptions) {
+    const { path, data, value, stat, isCounted } = entry;
+    if (isCounted) this.#version = stat.version + 1;
     this.value = value;
     this.stat = stat;
     this.takenAtMs = lock.stat.ctime;
@@ -52,6 +56,11 @@ export class TakenItem<T = Uint8Array> implements AsyncDisposable {
     this.path = path;
     this.#client = client;
     this.#hold = new Hold(client, lock, options);
+  }
+
+  /** @internal Whether an attempt has been counted under this lock. */
+  get isCounted(): boolean {
+    return this.#version !== undefined;
   }
 
   /** Aborted with a `LostError` when the lock may have been lost, so that another consumer could take the item. */

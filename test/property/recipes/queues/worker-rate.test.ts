@@ -4,7 +4,7 @@ import { z } from "zod";
 import type { WorkOptions } from "../../../../src/recipes/index.ts";
 import { runScript } from "../../../support/recipes/actor.ts";
 import { TappedServer } from "../../../support/recipes/contract/tapped-server.ts";
-import { CREATE, offline, type Process, scenario } from "../../../support/recipes/scenario.ts";
+import { offline, type Process, scenario, UPDATE } from "../../../support/recipes/scenario.ts";
 
 const P = "/jobs";
 const ROUND_TRIP_MS = 30;
@@ -64,13 +64,12 @@ it.each([
   },
 );
 
-// A batch takes a round trip for its locks and one for its starts. Entries take a third to bring the index up to date,
-// and the removal of a batch shares the first round trip of the next.
+// The removal of a batch, the claims of the next and the reads of the one after that share a round trip.
 it.each([
-  { workers: 1, delayMs: 0, roundTripsMax: 160 },
-  { workers: 1, delayMs: 1, roundTripsMax: 120 },
+  { workers: 1, delayMs: 0, roundTripsMax: 70 },
+  { workers: 1, delayMs: 1, roundTripsMax: 70 },
   { workers: 4, delayMs: 0, roundTripsMax: 80 },
-  { workers: 4, delayMs: 1, roundTripsMax: 95 },
+  { workers: 4, delayMs: 1, roundTripsMax: 80 },
 ])(
   "$workers workers with 16 slots start 800 short jobs in $roundTripsMax round trips (delay $delayMs)",
   async ({ workers, delayMs, roundTripsMax }) => {
@@ -182,9 +181,9 @@ for (const fault of ["loseRequest", "loseReply"] as const)
   scenario(`a batch runs each job once and in order after the fault ${fault}`, async (a, b) => {
     const { queue, started, work, locks } = await backlog(a, b);
     await b.zk.create(`${P}/taken`);
-    let creates = 0;
+    let claims = 0;
     a.route.onRequest = (frame) =>
-      CREATE.includes(frame.readInt32BE(4)) && ++creates === 5 ? fault : undefined;
+      UPDATE.includes(frame.readInt32BE(4)) && ++claims === 5 ? fault : undefined;
     work();
     await queue.drained();
     expect([started, await locks()]).toEqual([Array.from({ length: 20 }, (_, job) => job), []]);

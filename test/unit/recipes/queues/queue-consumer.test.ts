@@ -24,21 +24,14 @@ async function start(count: number) {
 const accept = async (name: string) => ({ item: sequenceOf(name)! });
 
 test.each([
-  [0, "denied", [1, 2]],
-  [1, [0], [2]],
-  [2, [0, 1], []],
-])(
-  "if claim %i of a batch fails, the result is %j and %j are given back",
-  async (failing, result, released) => {
-    const { consumer, deadline } = await start(3);
-    const release = vi.fn();
-    const claim = (name: string) => (sequenceOf(name) === failing ? Promise.reject("denied") : accept(name));
-    expect(await valueOrError(consumer.claimBatch({ claim, release, size: () => 3 }, deadline))).toEqual(
-      result,
-    );
-    expect(release.mock.calls.flat()).toEqual(released);
-  },
-);
+  [[0, 1, 2], "denied"],
+  [[1], [0, 2]],
+])("if the claims %j of a batch fail, the result is %j", async (failing, result) => {
+  const { consumer, deadline } = await start(3);
+  const claim = (name: string) =>
+    failing.includes(sequenceOf(name)!) ? Promise.reject("denied") : accept(name);
+  expect(await valueOrError(consumer.claimBatch({ claim, size: () => 3 }, deadline))).toEqual(result);
+});
 
 test("a batch ends before the first item that is not due", async () => {
   const { consumer, deadline } = await start(4);

@@ -135,14 +135,6 @@ test("the backoff doubles up to its limit, and a stop ends it", async () => {
   expect([await hasSettled(worker.stop()), await lockCount()]).toEqual([true, 0]);
 });
 
-test("a job that is deleted before its attempt is counted does not run", async () => {
-  const { zk, other, queue, work, values } = await start();
-  await queue.put("a");
-  beforeCall(zk, "multi", "", () => other.deleteAll("/q/entries"));
-  await work();
-  expect(values).toEqual([]);
-});
-
 test.each([
   ["times out", "dead 1"],
   ["is cut off", "failed 1"],
