@@ -7,6 +7,7 @@ import { abandonOwned, type OwnedZnode } from "../shared/deletion.ts";
 import { readZnode } from "../shared/znode-calls.ts";
 import { hexGuid } from "../shared/znode-path.ts";
 import { lockingPaths } from "./lock-item.ts";
+import { MARKER_PREFIX } from "./queue-reads.ts";
 
 /** A job as it was read without a lock. */
 export interface ReadJob extends GetResult {
@@ -81,7 +82,7 @@ export class JobReads {
     const marker: { znode?: OwnedZnode } = {};
     this.#marker = marker;
     const options = {
-      prefix: `reader-${hexGuid()}`,
+      prefix: MARKER_PREFIX + hexGuid(),
       mode: "ephemeral",
       data: "",
       parentMode: "persistent",

@@ -50,8 +50,8 @@ type InvalidJobPolicy = "wait" | "leave" | "dead";
 
 /** How long a queue has to be idle before a worker concludes that no other accepts the jobs that it has rejected. */
 const IDLE_MS = 300_000;
-/** With a factor of 2, one worker has most of a burst before those that lost the first race try again. */
-const BATCH_GROWTH = 1.5;
+/** With a higher factor, one worker has most of a burst before those that lost the first race try again. */
+const BATCH_GROWTH = 1.4;
 
 /** Finds and claims the jobs of one worker. */
 export class JobSource<T> {

@@ -15,6 +15,9 @@ import { retryAcrossSessions } from "../shared/retry.ts";
 import type { Wakeup } from "../shared/wakeup.ts";
 import { childrenEnsured, ensurePersistent } from "../shared/znode-calls.ts";
 
+/** The start of the name of a worker's marker, which is a child of the locks' parent but locks nothing. */
+export const MARKER_PREFIX = "reader-";
+
 /** The parents of a queue's items and, if it has locks, of those. */
 export interface QueuePaths {
   readonly items: string;
@@ -61,7 +64,7 @@ export class QueueReads {
 
   async locks(deadline: Deadline, wakeup?: Wakeup): Promise<Set<string>> {
     const { locks } = this.#paths;
-    return new Set(locks === undefined ? [] : await childrenEnsured(this.#client, locks, deadline, wakeup));
+    return locksAmong(locks === undefined ? [] : await childrenEnsured(this.#client, locks, deadline, wakeup));
   }
 
   /** Watches the parents without listing them. Resolves with false if they were watched already. */
@@ -81,7 +84,7 @@ export class QueueReads {
     const locked = locks === undefined ? [] : childrenOf(results.pop());
     if (stat === undefined || locked === undefined) return undefined;
     const exists = results.map((result) => result.isOk || result.error.code !== "NONODE");
-    return { stat, existing: new Set(names.filter((_, at) => exists[at])), locked: new Set(locked) };
+    return { stat, existing: new Set(names.filter((_, at) => exists[at])), locked: locksAmong(locked) };
   }
 
   async #read(operations: readonly ReadOp[], deadline: Deadline): Promise<ReadResult<ReadOp>[]> {
@@ -95,6 +98,10 @@ export class QueueReads {
     }
     return results;
   }
+}
+
+function locksAmong(names: readonly string[]): Set<string> {
+  return new Set(names.filter((name) => !name.startsWith(MARKER_PREFIX)));
 }
 
 function childrenOf(result: ReadResult<ReadOp> | undefined): readonly string[] | undefined {
