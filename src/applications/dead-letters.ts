@@ -141,7 +141,7 @@ async function readFailures(
   return new Map(ids.map((id) => [id, parseFailure(data.get(pathOf(id)))]));
 }
 
-function dataFields(data: Uint8Array | undefined): Pick<DeadLetterRow, "data" | "dataBase64"> {
+export function dataFields(data: Uint8Array | undefined): Pick<DeadLetterRow, "data" | "dataBase64"> {
   if (data === undefined) return {};
   return isUtf8(data)
     ? { data: bufferOf(data).toString() }

@@ -30,8 +30,8 @@ export async function changePause(
   return { hasChanged: (before === undefined) !== (pause === undefined), paused };
 }
 
-/** A misspelt path must not be reported as paused while the real queue goes on. */
-async function checkQueue(client: Client, queue: string): Promise<void> {
+/** A misspelt path must not be reported as paused or empty while the real queue goes on. */
+export async function checkQueue(client: Client, queue: string): Promise<void> {
   const source = Source.of(client);
   const root = await source.znode(queue);
   if (root !== undefined && (await lockingQueue(source, await source.firstPlace(root), {}))) return;

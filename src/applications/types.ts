@@ -36,6 +36,27 @@ export interface PauseChange {
   readonly paused: QueuePause | null;
 }
 
+/** One job of a worker queue. One that has left the queue has only its id and state. */
+export interface JobRow {
+  readonly id: string;
+  readonly state: "waiting" | "delayed" | "running" | "retrying" | "dead" | "cancelled" | "finished";
+  readonly attempts?: number;
+  readonly dueAtMs?: number | undefined;
+  /** The session that runs it. */
+  readonly worker?: string | undefined;
+  readonly error?: string | undefined;
+  readonly bytes?: number;
+  /** Its data if that is UTF-8, and otherwise `dataBase64`. */
+  readonly data?: string | undefined;
+  readonly dataBase64?: string | undefined;
+}
+
+export interface JobRows {
+  readonly jobs: readonly JobRow[];
+  /** The id after which the next page begins. */
+  readonly next: string | null;
+}
+
 export interface QueueApplication extends Found {
   readonly kind: "queue";
   /** Whether it has the layout of a `WorkerQueue`. */

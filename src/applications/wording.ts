@@ -123,6 +123,11 @@ export function gapsOf({ denied, cutShort }: Coverage): string[] {
   ];
 }
 
+/** `in 5 min` or `5 min ago`. */
+export function dueText(dueAtMs: number, nowMs: number): string {
+  return dueAtMs > nowMs ? `in ${ageText(dueAtMs - nowMs)}` : `${ageText(nowMs - dueAtMs)} ago`;
+}
+
 /** `by digest:ann 5 min ago`. */
 export function pauseText({ pausedBy, pausedAtMs }: QueuePause, nowMs: number): string {
   return `by ${pausedBy} ${ageText(Math.max(0, nowMs - pausedAtMs))} ago`;

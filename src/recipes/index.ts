@@ -64,6 +64,8 @@ export type { CancelResult } from "./queues/cancel-job.ts";
 export type { DeadLetter } from "./queues/dead-letters.ts";
 export type { PutOptions, TakeOptions } from "./queues/item-store.ts";
 export type { Item } from "./queues/item-values.ts";
+export { JobError, type JobErrorCode } from "./queues/job-error.ts";
+export type { EndedJob, FoundJob, JobPage, StoredJob } from "./queues/job-lookup.ts";
 export {
   LockingQueue,
   type LockingQueueOptions,
@@ -82,6 +84,7 @@ export { TakenItem } from "./queues/taken-item.ts";
 export { UnrecoverableError } from "./queues/unrecoverable-error.ts";
 export {
   WorkerQueue,
+  type WorkerQueueJobsOptions,
   type WorkerQueuePauseOptions,
   type WorkerQueuePutOptions,
 } from "./queues/worker-queue.ts";

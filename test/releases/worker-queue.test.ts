@@ -40,6 +40,37 @@ it("today's calls continue with a queue that it has stored", async () => {
   expect(ran.toSorted()).toEqual(["dead", "delayed", "keyed", "waiting"]);
 });
 
+it("the last release shares a queue's jobs and keys with today's calls", async () => {
+  const last: typeof release = await releasedModules("b19d27691", "client/index", "recipes/index");
+  await using server = await startTestServer();
+  await using zk = await last.connect(server.connectString);
+  const [older, newer] = [new last.WorkerQueue(zk, "/jobs"), new WorkerQueue(await server.connect(), "/jobs")];
+  const replaces = await older.put("replaced", { key: "moved", delayMs: 900_000 });
+  const ids = [await newer.put(0, { key: "moved", replaces }), await newer.put("cancelled", { key: "gone" })];
+  await newer.cancel(ids[1]!);
+  expect([await older.put(1, { key: "moved" }), await older.put(1, { key: "gone" })]).toEqual(ids);
+  const jobs = Array.from({ length: 300 }, (_, at) => at);
+  await Promise.all(jobs.slice(1).map((job) => newer.put(job)));
+  const ran: [number[], number[]] = [[], []];
+  // Each worker waits for the other's first job, so that both take part.
+  const started = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+  const workers = [older, newer].map((queue, at) => {
+    const handler = (job: unknown) => {
+      ran[at]!.push(job as number);
+      started[at]!.resolve();
+      return started[1 - at]!.promise;
+    };
+    return queue.work(handler, { concurrency: 4 });
+  });
+  await newer.drained();
+  for (const worker of workers) await worker.stop();
+  expect(ran.flat().sort((a, b) => a - b)).toEqual(jobs);
+  expect([await newer.find({ key: "moved" }), await newer.find({ key: "gone" })]).toEqual([
+    { id: ids[0], state: "finished" },
+    { id: ids[1], state: "cancelled" },
+  ]);
+});
+
 /** Do not edit: the keys are "dépôt 数据", whose job is delayed, "retried" and "finished". */
 const KEYS_AND_PAUSE = {
   "entries/entry-100-0000000004": '"retried"',

@@ -58,6 +58,22 @@ export const QUEUE_FEATURES: readonly Feature[] = [
     },
   },
   {
+    name: "rescheduled jobs",
+    uses: ["WorkerQueue", "WorkerQueue.find", "WorkerQueue.jobs"],
+    async start({ recipes: { WorkerQueue }, zk, id, resources }) {
+      const queue = new WorkerQueue<string>(zk, "/queues/rescheduled");
+      resources.use(queue.work(() => {}));
+      return async (round) => {
+        const keyed = { key: `${id}-${round}`, keepKeyMs: 60_000 };
+        const replaces = await queue.put(valueFor(round), { ...keyed, delayMs: 3_600_000 });
+        assert.equal((await queue.find({ key: keyed.key }))?.state, "delayed");
+        assert((await queue.jobs({ state: "delayed" })).jobs.length > 0);
+        await queue.put(valueFor(round), { ...keyed, replaces });
+        await queue.drained();
+      };
+    },
+  },
+  {
     name: "schedules",
     uses: ["ScheduledJob", "CronCoordinator"],
     async start({ recipes: { ScheduledJob, CronCoordinator }, zk, id: identifier, resources }) {

@@ -1,20 +1,70 @@
 import { parseThreshold, type Threshold } from "../../applications/thresholds.ts";
 import type { DeadFlags, RepairFlags } from "../commands/apps/dead-letters.ts";
+import type { JobFlags, JobsFlags, RescheduleFlags } from "../commands/apps/jobs.ts";
 import type { AppsFlags } from "../commands/apps/list.ts";
 import { type ArgumentDefinition, type CommandDefinition, defineCommand } from "../frame/definition.ts";
 import { SESSION_FLAGS, type SessionFlags, YES_FLAG } from "../frame/flags.ts";
-import { nonEmpty, repeated, wholeNumber } from "../frame/values.ts";
+import { nonEmpty, repeated, seconds, wholeNumber } from "../frame/values.ts";
 import { NOT_EXAMINED } from "./monitor.ts";
 
 const load = () => import("../commands/apps/dead-letters.ts");
+const loadJobs = () => import("../commands/apps/jobs.ts");
 const loadPause = () => import("../commands/apps/pause.ts");
 
 const QUEUE: ArgumentDefinition = { syntax: "<queue>", description: "the queue's path", complete: "znode" };
 const IDS: ArgumentDefinition = { syntax: "[ids...]", description: "ids from `menagerie apps dead`" };
+const ID: ArgumentDefinition = { syntax: "[id]", description: "the job's id" };
+const JOB_KEY = { syntax: "--job-key <key>", description: "the key with which the job was put", parse: nonEmpty };
 
 function thresholds(text: string, previous: readonly Threshold[] = []): Threshold[] {
   return [...previous, parseThreshold(text)];
 }
+
+const jobs = defineCommand<JobsFlags>({
+  name: "jobs",
+  summary: "list a queue's waiting, delayed and running jobs with their data",
+  args: [QUEUE],
+  flags: [
+    { syntax: "--state <state>", description: "only these jobs", choices: ["waiting", "delayed", "running"] },
+    { syntax: "--after <id>", description: "begin after this job", parse: nonEmpty },
+    { syntax: "--page-size <count>", description: "the jobs on a page", parse: wholeNumber(1, 1000), default: 20 },
+    ...SESSION_FLAGS,
+  ],
+  examples: ["menagerie apps jobs /shop/orders", "menagerie apps jobs /shop/orders --state running --json"],
+  run: async (invocation) => (await loadJobs()).listJobs(invocation),
+});
+
+const find = defineCommand<JobFlags>({
+  name: "find",
+  summary: "show the state of one job, given its id or its key",
+  args: [QUEUE, ID],
+  flags: [JOB_KEY, ...SESSION_FLAGS],
+  examples: ["menagerie apps find /shop/orders entry-100-0000000007", "menagerie apps find /shop/orders --job-key order-17"],
+  run: async (invocation) => (await loadJobs()).findJob(invocation),
+});
+
+const cancel = defineCommand<JobFlags>({
+  name: "cancel",
+  summary: "remove a job that is waiting, delayed or due for a retry",
+  args: [QUEUE, ID],
+  flags: [JOB_KEY, ...SESSION_FLAGS],
+  examples: ["menagerie apps cancel /shop/orders entry-100-0000000007", "menagerie apps cancel /shop/orders --job-key order-17"],
+  run: async (invocation) => (await loadJobs()).cancelJob(invocation),
+});
+
+const reschedule = defineCommand<RescheduleFlags>({
+  name: "reschedule",
+  summary: "give a job that has a key another due time",
+  details: "The job keeps its data, priority and ACL. It gets a new id, and its attempts start again.",
+  args: [QUEUE],
+  flags: [
+    JOB_KEY,
+    { syntax: "--delay <duration>", description: "how long from now it waits", parse: seconds(0, 1e9) },
+    ...SESSION_FLAGS,
+  ],
+  examples: ["menagerie apps reschedule /shop/orders --job-key order-17 --delay 2h"],
+  run: async (invocation) => (await loadJobs()).rescheduleJob(invocation),
+});
 
 const dead = defineCommand<DeadFlags>({
   name: "dead",
@@ -140,6 +190,6 @@ export const apps: CommandDefinition = defineCommand<AppsFlags>({
     "menagerie apps /shop --warn-last-run 26h --warn-taken /shop/videos=2h",
     "menagerie apps /shop --prometheus-file /var/lib/node_exporter/shop.prom",
   ],
-  subcommands: [dead, retry, discard, pause, resume],
+  subcommands: [jobs, find, cancel, reschedule, dead, retry, discard, pause, resume],
   run: async (invocation) => (await import("../commands/apps/list.ts")).listApplications(invocation),
 });

@@ -1,12 +1,11 @@
-import { type Client, type KeeperError, op, type Stat, type WriteOp } from "../../client/index.ts";
+import type { Client, KeeperError, WriteOp } from "../../client/index.ts";
 import { isCode } from "../../protocol/is-code.ts";
-import { childOf } from "../../protocol/path.ts";
 import type { Deadline } from "../shared/deadline.ts";
-import { outcomeOf, retryAcrossSessions } from "../shared/retry.ts";
-import { latestStat, retryWrite, sendWrite } from "../shared/writes.ts";
-import { readStat } from "../shared/znode-calls.ts";
-import { lockingPaths } from "./lock-item.ts";
-import { DELAYED_NAME, QUEUE_ZNODES } from "./worker-layout.ts";
+import { outcomeOf } from "../shared/retry.ts";
+import { retryWrite, sendWrite } from "../shared/writes.ts";
+import { isRunning, type QueuedZnodes, readQueued, removeJob } from "./job-removal.ts";
+import { KeyRecords } from "./key-records.ts";
+import { CANCELLED } from "./worker-layout.ts";
 
 /**
  * What {@link WorkerQueue.cancel} has done, and the state in which it has found the job. A `waiting` job had never
@@ -18,8 +17,7 @@ export type CancelResult =
   | { readonly isCancelled: false; readonly state: "running" | "dead" | "finished" };
 
 /**
- * Removes a job that has no lock, or one that its worker has marked as idle. The job's own Stat cannot show that nobody
- * works on it, because kazoo's consumers count no attempts, and a change of its ACL looks like a failure.
+ * Removes a job that is not running. In a queue with keys, the same txn records the cancellation.
  * @param isDead resolves with whether the job is a dead letter
  */
 export function cancelJob(
@@ -29,40 +27,35 @@ export function cancelJob(
   isDead: () => Promise<boolean>,
   deadline: Deadline,
 ): Promise<CancelResult> {
-  const { items, locks } = lockingPaths(DELAYED_NAME.test(id) ? childOf(queue, QUEUE_ZNODES.delayed) : queue);
-  const [path, lockPath] = [childOf(items, id), childOf(locks, id)];
-  let first: Stat | null | undefined;
+  const keys = new KeyRecords(client, queue);
+  let first: QueuedZnodes | undefined;
   let unanswered: unknown;
   const send = (operations: readonly WriteOp[]) =>
     sendWrite(client, deadline, (call) => client.multi(operations, call)).catch((error) => {
       if (outcomeOf(error) === "unknown") unanswered = error;
       throw error;
     });
-  const remove = async ({ version }: Stat, idleLock: Stat | null): Promise<unknown> => {
-    const deletion = op.delete(path, { version });
-    // The lock of a backoff goes with its job.
-    if (idleLock !== null) return send([deletion, op.delete(lockPath, { version: idleLock.version })]);
-    // The creation fails if a consumer has locked the job meanwhile.
-    return send([op.create(lockPath), op.delete(lockPath), deletion]).catch((error) => {
-      const isUnlockable = isCode(error, "NONODE", "QUOTAEXCEEDED") && (error as KeeperError).index === 0;
-      if (!isUnlockable) throw error;
-      return send([deletion]);
+  const remove = async (job: QueuedZnodes): Promise<unknown> => {
+    const removeWith = (record: readonly WriteOp[]) => removeJob(job, (removal) => send([...removal, ...record]));
+    return removeWith(await keys.noteOutcome(id, CANCELLED, deadline)).catch(async (error) => {
+      const isFull = isCode(error, "QUOTAEXCEEDED") && (error as KeeperError).path?.startsWith(`${keys.path}/`);
+      if (!isFull) throw error;
+      return removeWith(await keys.markCancelled(id, deadline));
     });
   };
   const attempt = async (): Promise<CancelResult | undefined> => {
     for (;;) {
-      const job = await retryAcrossSessions(client, () => latestStat(client, path, deadline), deadline);
+      const job = await readQueued(client, queue, id, deadline);
       first ??= job;
       // A queue that has been deleted gives the same ids to new jobs.
-      if (job === null || job.czxid !== first!.czxid) {
+      if (job === undefined || job.stat.czxid !== first!.stat.czxid) {
         if (await isDead()) return { isCancelled: false, state: "dead" };
         return unanswered === undefined ? { isCancelled: false, state: "finished" } : undefined;
       }
-      const lock = await readStat(client, lockPath, deadline);
-      if (lock?.version === 0) return { isCancelled: false, state: "running" };
+      if (isRunning(job.lock)) return { isCancelled: false, state: "running" };
       try {
-        await remove(job, lock);
-        return { isCancelled: true, state: job.version === 0 ? "waiting" : "retrying" };
+        await remove(job);
+        return { isCancelled: true, state: job.stat.version === 0 ? "waiting" : "retrying" };
       } catch (error) {
         if (!isCode(error, "NONODE", "NODEEXISTS", "BADVERSION")) throw error;
       }

@@ -25,6 +25,7 @@ import {
 } from "../shared/znode-calls.ts";
 import { ItemStore } from "./item-store.ts";
 import { ItemValues } from "./item-values.ts";
+import { KeyRecords } from "./key-records.ts";
 import { kazooQueue } from "./queue-layout.ts";
 import type { TakenItem } from "./taken-item.ts";
 import {
@@ -32,10 +33,8 @@ import {
   FAILURE,
   JOB_ID,
   jobIdOf,
-  keyRecordText,
   parseFailure,
   QUEUE_ZNODES,
-  retryRecordName,
 } from "./worker-layout.ts";
 
 /** A job that has failed too often, or whose data is invalid. */
@@ -59,7 +58,7 @@ export class DeadLetters<T> {
   readonly #client: Client;
   readonly #path: string;
   readonly #entries: ItemStore<Uint8Array>;
-  readonly #keys: string;
+  readonly #keys: KeyRecords;
   readonly #format: ValueFormat<T>;
 
   constructor(client: Client, queue: string, format: ValueFormat<T>) {
@@ -67,7 +66,7 @@ export class DeadLetters<T> {
     this.#path = childOf(queue, QUEUE_ZNODES.dead);
     const values = new ItemValues<Uint8Array>(queue, { client });
     this.#entries = new ItemStore(client, childOf(queue, QUEUE_ZNODES.items), kazooQueue, values);
-    this.#keys = childOf(queue, QUEUE_ZNODES.keys);
+    this.#keys = new KeyRecords(client, queue);
     this.#format = format;
   }
 
@@ -79,7 +78,7 @@ export class DeadLetters<T> {
     deadline: Deadline,
   ): Promise<boolean> {
     await ensurePersistent(this.#client, this.#path, deadline);
-    const acl = (await this.#aclOf(item.path, deadline))?.map(withChildren);
+    const acl = (await copyableAcl(this.#client, item.path, deadline))?.map(withChildren);
     if (acl === undefined) return false;
     // An entry's name is used again if `entries` is deleted, but its czxid is not.
     const path = childOf(this.#path, `${nameOf(item.path)}-${zxidToHex(item.stat.czxid)}`);
@@ -108,7 +107,7 @@ export class DeadLetters<T> {
     const path = childOf(this.#path, id);
     const stored = await readIfExists(this.#client, path, deadline);
     if (stored === undefined) return false;
-    const acl = isRetried ? await this.#aclOf(path, deadline) : undefined;
+    const acl = isRetried ? await copyableAcl(this.#client, path, deadline) : undefined;
     if (isRetried && acl === undefined) return false;
     const failure = stored.stat.numChildren > 0 ? [op.delete(childOf(path, FAILURE))] : [];
     const deletions = [...failure, op.delete(path)];
@@ -134,6 +133,11 @@ export class DeadLetters<T> {
     return (await this.#latestOf(jobId, deadline)) !== "";
   }
 
+  async ofJob(jobId: string, deadline: Deadline): Promise<DeadLetter<T> | undefined> {
+    const id = await this.#latestOf(jobId, deadline);
+    return id === "" ? undefined : this.#read(id, deadline);
+  }
+
   /** The operations that add a dead letter's job again. In a queue with keys, they pass a key on to the new job. */
   async #newJob(
     letterId: string,
@@ -142,31 +146,11 @@ export class DeadLetters<T> {
     deadline: Deadline,
   ): Promise<WriteOp[]> {
     const entries = this.#entries;
-    if ((await readStat(this.#client, this.#keys, deadline)) === null)
+    if ((await readStat(this.#client, this.#keys.path, deadline)) === null)
       return [op.create(childOf(entries.path, prefix), { ...job, mode: "persistent-sequential" })];
     const { name: id } = await entries.reserve(Number(prefix.slice(-4, -1)), deadline);
-    const record = keyRecordText({ id, keepMs: 0, finished: 0 });
-    return [
-      op.create(childOf(entries.path, id), job),
-      op.create(childOf(this.#keys, retryRecordName(jobIdOf(letterId), id)), { data: record }),
-    ];
-  }
-
-  /** Resolves with an ACL that can be copied, or with undefined if the znode is gone. */
-  async #aclOf(path: string, deadline: Deadline): Promise<readonly ACL[] | undefined> {
-    const read = () => this.#client.getAcl(path, deadline.options);
-    const acl = (await retryAcrossSessions(this.#client, read, deadline).catch(ignoreCode("NONODE")))?.acl;
-    // The server masks password hashes for a client without the admin permission.
-    if (!acl?.some(({ id }) => id.scheme === "digest" && id.id?.endsWith(":x"))) return acl;
-    const hint = "it keeps its ACL when it moves, and copying that ACL needs the admin permission";
-    throw new KeeperError({
-      code: "NOAUTH",
-      codeNumber: ErrorCode.NOAUTH,
-      path,
-      op: "getACL",
-      zxid: ZXID_NONE,
-      hint,
-    });
+    const records = await this.#keys.noteRetry(jobIdOf(letterId), id, deadline);
+    return [op.create(childOf(entries.path, id), job), ...records];
   }
 
   /** Resolves with the id of a job's dead letter, or with "" if it has none. */
@@ -189,13 +173,30 @@ export class DeadLetters<T> {
   }
 }
 
+  /** Resolves with an ACL that can be copied, or with undefined if the znode is gone. */
+  export async function copyableAcl(client: Client, path: string, deadline: Deadline): Promise<readonly ACL[] | undefined> {
+    const read = () => client.getAcl(path, deadline.options);
+    const acl = (await retryAcrossSessions(client, read, deadline).catch(ignoreCode("NONODE")))?.acl;
+    // The server masks password hashes for a client without the admin permission.
+    if (!acl?.some(({ id }) => id.scheme === "digest" && id.id?.endsWith(":x"))) return acl;
+    const hint = "it keeps its ACL when it moves, and copying that ACL needs the admin permission";
+    throw new KeeperError({
+      code: "NOAUTH",
+      codeNumber: ErrorCode.NOAUTH,
+      path,
+      op: "getACL",
+      zxid: ZXID_NONE,
+      hint,
+    });
+  }
+
 /** A dead letter has its failure as a child, which those who may write the job must be able to create and delete. */
 function withChildren({ perms, id }: ACL): ACL {
   return { perms: (perms & Perms.write) === 0 ? perms : perms | Perms.create | Perms.delete, id };
 }
 
-/** One damaged znode must not hide the other dead letters. */
-async function unlessInvalid<R>(decode: () => R | Promise<R>): Promise<R | undefined> {
+/** One damaged znode must not hide the other jobs. */
+export async function unlessInvalid<R>(decode: () => R | Promise<R>): Promise<R | undefined> {
   try {
     return await decode();
   } catch {

@@ -1,5 +1,5 @@
-import { createHash } from "node:crypto";
 import {
+  type ACL,
   type Client,
   type Data,
   DeadlineError,
@@ -8,15 +8,19 @@ import {
   type Stat,
   type WriteOp,
 } from "../../client/index.ts";
-import { ignoreCode, isCode } from "../../protocol/is-code.ts";
+import { isCode } from "../../protocol/is-code.ts";
 import { childOf } from "../../protocol/path.ts";
 import { Deadline } from "../shared/deadline.ts";
 import { type ErrorSink, report } from "../shared/report.ts";
 import { retryWrite, sendWrite } from "../shared/writes.ts";
-import { ensurePersistent, readIfExists, readLatest, readStat } from "../shared/znode-calls.ts";
+import { ensurePersistent, readStat } from "../shared/znode-calls.ts";
+import type { DeadLetters } from "./dead-letters.ts";
 import type { ItemStore } from "./item-store.ts";
+import { JobError } from "./job-error.ts";
+import { isRunning, type QueuedZnodes, readQueued, removeJob } from "./job-removal.ts";
+import { KeyRecords, type StoredKey } from "./key-records.ts";
 import { SWEEP_INTERVAL_MS, sweepKeys } from "./key-sweep.ts";
-import { type KeyRecord, keyRecordText, parseKeyRecord, QUEUE_ZNODES } from "./worker-layout.ts";
+import { keyRecordText } from "./worker-layout.ts";
 
 /** A job to add unless its key is known. */
 export interface KeyedJob {
@@ -26,7 +30,15 @@ export interface KeyedJob {
   readonly priority: number;
   /** The entries, or the delayed jobs. */
   readonly items: ItemStore<Uint8Array>;
+  readonly acl?: readonly ACL[] | undefined;
+  /** The id of the key's job, if the new one is to take its place. */
+  readonly replaces?: string | undefined;
+  /** Returns the error with which to reject if that job has left the queue. */
+  readonly onGone?: () => Error;
 }
+
+/** Either the id with which a put resolves without adding its job, or the job that it has to remove. */
+type Plan = { readonly id: string } | { readonly removed: QueuedZnodes | undefined };
 
 /** Producers sweep only if no worker has done so for this long, because the sweep delays a put. */
 const NEGLECT_MS = 2 * SWEEP_INTERVAL_MS;
@@ -39,81 +51,110 @@ const NEGLECT_MS = 2 * SWEEP_INTERVAL_MS;
 export class JobKeys {
   readonly #client: Client;
   readonly #queue: string;
-  readonly #path: string;
+  readonly #records: KeyRecords;
+  readonly #deadLetters: Pick<DeadLetters<unknown>, "has">;
   readonly #errors: ErrorSink;
   #sweeping: Promise<unknown> | undefined;
 
-  constructor(queue: string, errors: ErrorSink) {
+  constructor(queue: string, errors: ErrorSink, deadLetters: Pick<DeadLetters<unknown>, "has">) {
     this.#client = errors.client;
     this.#queue = queue;
-    this.#path = childOf(queue, QUEUE_ZNODES.keys);
+    this.#records = new KeyRecords(errors.client, queue);
+    this.#deadLetters = deadLetters;
     this.#errors = errors;
   }
 
-  /** Resolves with the id of the first job that had the key. */
-  put({ key, keepMs, data, priority, items }: KeyedJob, deadline: Deadline): Promise<string> {
-    const client = this.#client;
-    const path = childOf(this.#path, recordNameOf(key));
+  /** Resolves with the id of the first job that had the key, or of the last one that has replaced it. */
+  put(job: KeyedJob, deadline: Deadline): Promise<string> {
+    const { key, keepMs, data, acl, priority, items, replaces } = job;
+    const [client, records] = [this.#client, this.#records];
+    const path = records.pathOf(key);
     let firstSentMs = 0;
     let hasSwept = false;
     return retryWrite(client, deadline, async (mayBeApplied) => {
       for (;;) {
-        const [stored, keys] = await Promise.all([
-          (mayBeApplied ? readLatest : readIfExists)(client, path, deadline),
-          readStat(client, this.#path, deadline),
+        // A known key wastes the reservation, and does not depend on it. A new key saves a round trip.
+        const [[reservation], stored, keys] = await Promise.all([
+          Promise.allSettled([items.reserve(priority, deadline)]),
+          records.read(key, mayBeApplied || replaces !== undefined, deadline),
+          readStat(client, records.path, deadline),
         ]);
-        if (stored !== undefined) {
-          const record = recordIn(path, stored.data);
-          // After a lost reply, the record is probably this call's own.
-          if (mayBeApplied || hasSwept || keys === null) return record.id;
-          hasSwept = await this.#sweepIfOverdue(record, keys, items, deadline);
+        const reserved = reservation.status === "fulfilled" ? reservation.value : undefined;
+        const isOverdue = keys !== null && reserved !== undefined && isNeglected(keys, reserved.atMs);
+        // Without a worker that keeps running, a key that is put again and again would never expire.
+        if (stored !== undefined && !mayBeApplied && !hasSwept && keys !== null) {
+          hasSwept = isOverdue || this.#sweeping !== undefined;
+          if (hasSwept) await this.#sweep(keys.version, deadline);
           if (hasSwept) continue;
-          return record.id;
         }
-        const { name: id, atMs } = await items.reserve(priority, deadline);
-        if (keys === null) await ensurePersistent(client, this.#path, deadline);
+        const plan = await this.#plan(job, stored, mayBeApplied, deadline);
+        if ("id" in plan) return plan.id;
+        if (reservation.status === "rejected") throw reservation.reason;
+        const id = reservation.value.name;
+        if (keys === null) await ensurePersistent(client, records.path, deadline);
+        const record = keyRecordText({ id, keepMs, finished: 0, cancelled: 0 });
         const operations: WriteOp[] = [
-          op.create(path, { data: keyRecordText({ id, keepMs, finished: 0 }) }),
-          op.create(childOf(items.path, id), { data }),
+          stored === undefined
+            ? op.create(path, { data: record })
+            : op.set(path, record, { version: stored.stat.version }),
+          op.create(childOf(items.path, id), { data, acl }),
         ];
         if (!mayBeApplied) firstSentMs = performance.now();
-        else if (performance.now() - firstSentMs >= keepMs)
+        else if (stored === undefined && performance.now() - firstSentMs >= keepMs)
           throw new DeadlineError(
             `${deadline.what} was given up: its reply was lost, and its key may have been forgotten since`,
             "unknown",
           );
+        const send = (removal: readonly WriteOp[]) =>
+          sendWrite(client, deadline, (call) => client.multi([...removal, ...operations], call));
         try {
-          await sendWrite(client, deadline, (call) => client.multi(operations, call));
+          await (plan.removed === undefined ? send([]) : removeJob(plan.removed, send));
         } catch (error) {
-          // Another put was faster, or the queue has been deleted.
-          if (isCode(error, "NODEEXISTS", "NONODE")) continue;
+          // Another put or a worker was faster, or the queue has been deleted.
+          if (isCode(error, "NODEEXISTS", "NONODE", "BADVERSION")) continue;
           throw error;
         }
-        if (keys !== null && this.#sweeping === undefined && isNeglected(keys, atMs))
-          await this.#sweep(keys.version, deadline);
+        if (isOverdue && !hasSwept && this.#sweeping === undefined) await this.#sweep(keys.version, deadline);
         return id;
       }
     });
   }
 
-  /**
-   * Without a worker that keeps running, a key that is put again and again would never expire. Only a write tells the
-   * servers' time, so it is saved while the job may be unfinished and this clock shows a recent sweep.
-   * @returns whether the record may have been removed
-   */
-  async #sweepIfOverdue(
-    { finished }: KeyRecord,
-    keys: Stat,
-    items: ItemStore<Uint8Array>,
+  /** @throws JobError if the key's job was cancelled, or cannot be replaced */
+  async #plan(
+    { replaces, onGone }: KeyedJob,
+    stored: StoredKey | undefined,
+    mayBeApplied: boolean,
     deadline: Deadline,
-  ): Promise<boolean> {
-    if (this.#sweeping === undefined) {
-      if (!finished && !isNeglected(keys, Date.now())) return false;
-      const reserved = await items.reserve(0, deadline).catch(ignoreCode("QUOTAEXCEEDED", "NOAUTH"));
-      if (reserved === undefined || !isNeglected(keys, reserved.atMs)) return false;
+  ): Promise<Plan> {
+    const read = (id: string) => readQueued(this.#client, this.#queue, id, deadline);
+    const lineage = stored && (await this.#records.lineageOf(stored.record, deadline));
+    const replaced = replaces === undefined ? undefined : await read(replaces);
+    if (replaces !== undefined && lineage !== undefined) {
+      const ids = [...lineage.ids];
+      // A retry by release 0.11.0 has left no outcome.
+      for (let id: string | undefined = lineage.lastId; id !== undefined; ) {
+        const last = id === replaces ? replaced : await read(id);
+        const isOwn = ids.includes(replaces);
+        if (last !== undefined && isOwn && isRunning(last.lock)) throw new JobError("JOB_RUNNING", id);
+        if (last !== undefined && isOwn) return { removed: last };
+        if (last !== undefined) break;
+        if (isOwn && (await this.#deadLetters.has(id, deadline))) throw new JobError("JOB_DEAD", id);
+        id = await this.#records.retriedAs(id, deadline);
+        if (id !== undefined && ids.includes(id)) id = undefined;
+        if (id !== undefined) ids.push(id);
+        else if (isOwn && onGone !== undefined) throw onGone();
+        else if (isOwn) return { removed: undefined };
+      }
     }
-    await this.#sweep(keys.version, deadline);
-    return true;
+    if (replaced !== undefined)
+      throw new MisuseError(`WorkerQueue.put: replaces must be the id of the key's job, and ${replaces} is another job`);
+    if (onGone !== undefined && !mayBeApplied) throw onGone();
+    if (stored === undefined || lineage === undefined) return { removed: undefined };
+    // After a lost reply, the job is this call's own, or was cancelled while this call was in progress.
+    if (lineage.isCancelled && !mayBeApplied && (await read(lineage.lastId)) === undefined)
+      throw new JobError("JOB_CANCELLED", lineage.lastId);
+    return { id: stored.record.id };
   }
 
   /** The put waits, because a program may close its client right afterwards. Its deadline ends only that wait. */
@@ -128,15 +169,4 @@ export class JobKeys {
 
 function isNeglected(keys: Stat, nowMs: number): boolean {
   return Math.abs(nowMs - keys.mtime) >= NEGLECT_MS;
-}
-
-/** A key is any text, and may be confidential. UTF-8 would give all unpaired surrogates the same bytes. */
-function recordNameOf(key: string): string {
-  return `${createHash("sha256").update(key, "utf16le").digest("hex").slice(0, 40)}.key`;
-}
-
-function recordIn(path: string, data: Uint8Array | null): KeyRecord {
-  const record = parseKeyRecord(data);
-  if (record === undefined) throw new MisuseError(`${path} is not the record of a job's key: delete it`);
-  return record;
 }

@@ -1,18 +1,23 @@
 // Removes the records of keys whose jobs have finished. A job does not name its key, and kazoo and early releases know
 // no keys, so finishing a job cannot do that. One sweep marks a record whose job is gone, and a later one deletes it.
 // Both times are the servers'.
-import { type Client, op, type WriteOp } from "../../client/index.ts";
-import { ignoreCode, isCode } from "../../protocol/is-code.ts";
+import { performance as realTime } from "../../base/real-time.ts";
+import { type Client, type GetResult, type KeeperError, op, type Stat, type WriteOp } from "../../client/index.ts";
+import { isCode } from "../../protocol/is-code.ts";
 import { childOf } from "../../protocol/path.ts";
 import type { Deadline } from "../shared/deadline.ts";
-import { isEnded, isInterrupted, retryAcrossSessions } from "../shared/retry.ts";
+import { isEnded, isInterrupted } from "../shared/retry.ts";
 import { waitFor } from "../shared/wakeup.ts";
 import { readStat } from "../shared/znode-calls.ts";
-import { jobIdOf, keyRecordText, parseKeyRecord, QUEUE_ZNODES, retriedIdOf } from "./worker-layout.ts";
+import { textOf } from "../shared/znode-path.ts";
+import { KeyRecords, namesOf, RECORDS_BATCH } from "./key-records.ts";
+import { CANCELLED, jobIdOf, type KeyRecord, keyRecordText, outcomeIdOf, parseKeyRecord, QUEUE_ZNODES, retriedIdOf } from "./worker-layout.ts";
 
 export const SWEEP_INTERVAL_MS = 60_000;
-/** The records that are read and written together. */
-const BATCH = 500;
+/** A listing returns this many names in each round trip. */
+const PAGE_LENGTH = 1000;
+/** On a fast link, a page or a batch takes longer to process than to send. */
+const STEP_MS_MIN = 50;
 
 /**
  * Sweeps a queue's keys at intervals until the deadline is aborted, but skips each turn that another client has taken.
@@ -44,10 +49,20 @@ export async function keepSweeping(
   }
 }
 
-/** Sweeps at once, if the queue has keys. */
+/**
+ * Sweeps at once, if the queue has keys and the sweep can end before the deadline. An attempt that cannot would only
+ * end the sweeps of other clients, and make them skip their next.
+ */
 export async function sweepNow(client: Client, queue: string, deadline: Deadline): Promise<void> {
-  const keys = await readStat(client, childOf(queue, QUEUE_ZNODES.keys), deadline);
-  if (keys?.numChildren) await sweepKeys(client, queue, keys.version, deadline);
+  const startMs = realTime.now();
+  const [keys, ...jobs] = await Promise.all(
+    [childOf(queue, QUEUE_ZNODES.keys), ...jobParents(queue)].map((path) => readStat(client, path, deadline)),
+  );
+  if (!keys?.numChildren) return;
+  const pages = [keys, keys, ...jobs].map((stat) => Math.ceil(((stat?.numChildren ?? 0) + 1) / PAGE_LENGTH));
+  const steps = pages.reduce((sum, count) => sum + count, 1 + 2 * Math.ceil(keys.numChildren / RECORDS_BATCH));
+  if (steps * Math.max(STEP_MS_MIN, realTime.now() - startMs) <= deadline.check())
+    await sweepKeys(client, queue, keys.version, deadline);
 }
 
 /**
@@ -62,31 +77,53 @@ export async function sweepKeys(
   deadline: Deadline,
 ): Promise<number> {
   const path = childOf(queue, QUEUE_ZNODES.keys);
+  const records = new KeyRecords(client, queue);
+  const write = async (changes: readonly WriteOp[]): Promise<boolean> => {
+    for (const batch of client.batches(changes, { operationsMax: RECORDS_BATCH })) {
+      try {
+        await client.multi([op.set(path, "", { version }), ...batch], deadline.options);
+        version++;
+      } catch (error) {
+        // A put has replaced a record since it was read. The next sweep repeats this batch.
+        if (isCode(error, "BADVERSION") && (error as KeeperError).index !== 0) return false;
+        throw error;
+      }
+    }
+    return true;
+  };
   try {
-    const { mtime: nowMs } = await client.set(path, "", { version, ...deadline.options });
+    const start = await client.set(path, "", { version, ...deadline.options });
     version++;
     const names = await namesOf(client, path, deadline);
     const unfinished = await unfinishedJobs(client, queue, deadline);
-    for (let start = 0; start < names.length; start += BATCH) {
-      const paths = names.slice(start, start + BATCH).map((name) => childOf(path, name));
-      const records = await retryAcrossSessions(
-        client,
-        () => client.getMany(paths, deadline.options),
-        deadline,
-      );
-      const changes = records.flatMap((stored, at): WriteOp | [] => {
-        const record = stored.isOk ? parseKeyRecord(stored.data) : undefined;
-        if (!stored.isOk || record === undefined) return [];
-        const finished = unfinished.has(record.id) ? 0 : 1;
-        // A job that was gone returns with an undo. The mark takes the time of its own txn, which follows the listings.
-        if (finished !== record.finished) return op.set(paths[at]!, keyRecordText({ ...record, finished }));
-        return finished && nowMs - stored.stat.mtime >= record.keepMs ? op.delete(paths[at]!) : [];
-      });
-      for (const batch of client.batches(changes, { operationsMax: BATCH })) {
-        await client.multi([op.set(path, "", { version }), ...batch], deadline.options);
-        version++;
+    /** The jobs to which a record leads. */
+    const known = new Set<string>();
+    const outcomes = new Map<string, GetResult & { readonly path: string }>();
+    for (let from = 0; from < names.length; from += RECORDS_BATCH) {
+      const batch = names.slice(from, from + RECORDS_BATCH);
+      const paths = batch.map((name) => childOf(path, name));
+      const [changes, deleted]: [WriteOp[], string[]] = [[], []];
+      for (const [at, stored] of (await records.readMany(paths, deadline)).entries()) {
+        if (!stored.isOk) continue;
+        const outcomeId = outcomeIdOf(batch[at]!);
+        if (outcomeId !== undefined) outcomes.set(outcomeId, { ...stored, path: paths[at]! });
+        const record = parseKeyRecord(stored.data);
+        if (record === undefined) continue;
+        const change = changeOf(paths[at]!, record, stored.stat, !unfinished.has(record.id), start);
+        if (change !== undefined) changes.push(change);
+        if (change?.type === "delete") deleted.push(record.id);
+        else known.add(record.id);
       }
+      if (!(await write(changes))) for (const id of deleted) known.add(id);
     }
+    for (const id of known) if (outcomes.has(id)) known.add(textOf(outcomes.get(id)!.data));
+    const isObsolete = (id: string, { data, stat }: GetResult): boolean =>
+      stat.mzxid < start.mzxid && (!known.has(id) || (unfinished.has(id) && textOf(data) === CANCELLED));
+    await write(
+      [...outcomes].flatMap(([id, outcome]) =>
+        isObsolete(id, outcome) ? op.delete(outcome.path, { version: outcome.stat.version }) : [],
+      ),
+    );
   } catch (error) {
     // The next sweep does the rest.
     if (!isCode(error, "BADVERSION", "NONODE") && !isInterrupted(client, error)) throw error;
@@ -94,22 +131,32 @@ export async function sweepKeys(
   return version;
 }
 
-/** A job can become a dead letter, and then be retried. Listing the places in that order finds it in at least one. */
-async function unfinishedJobs(client: Client, queue: string, deadline: Deadline): Promise<Set<string>> {
-  const list = (name: string, parent = queue) => namesOf(client, childOf(parent, name), deadline);
-  return new Set([
-    ...(await list(QUEUE_ZNODES.items)),
-    ...(await list(QUEUE_ZNODES.items, childOf(queue, QUEUE_ZNODES.delayed))),
-    ...(await list(QUEUE_ZNODES.dead)).map(jobIdOf),
-    ...(await list(QUEUE_ZNODES.keys)).flatMap((name) => retriedIdOf(name) ?? []),
-  ]);
+/** @param start the Stat of `keys` at the start of the sweep */
+function changeOf(path: string, record: KeyRecord, stat: Stat, isGone: boolean, start: Stat): WriteOp | undefined {
+  // The listings may lack the job of a record that has been replaced since.
+  if (stat.mzxid > start.mzxid) return undefined;
+  const { version } = stat;
+  const finished = isGone ? 1 : 0;
+  // A job that was gone returns with an undo. The mark takes the time of its own txn, which follows the listings.
+  const cancelled = record.cancelled && finished && 1;
+  if (finished !== record.finished || cancelled !== record.cancelled)
+    return op.set(path, keyRecordText({ ...record, finished, cancelled }), { version });
+  return isGone && start.mtime - stat.mtime >= record.keepMs ? op.delete(path, { version }) : undefined;
 }
 
-async function namesOf(client: Client, path: string, deadline: Deadline): Promise<string[]> {
-  const list = async (): Promise<string[]> => {
-    const pages: (readonly string[])[] = [];
-    for await (const { children } of client.childrenPages(path, deadline.options)) pages.push(children);
-    return pages.flat();
-  };
-  return (await retryAcrossSessions(client, list, deadline).catch(ignoreCode("NONODE"))) ?? [];
+function jobParents(queue: string): [waiting: string, delayed: string, dead: string] {
+  const { items, delayed, dead } = QUEUE_ZNODES;
+  return [childOf(queue, items), childOf(childOf(queue, delayed), items), childOf(queue, dead)];
+}
+
+/** A job can become a dead letter, and then be retried. Listing the places in that order finds it in at least one. */
+async function unfinishedJobs(client: Client, queue: string, deadline: Deadline): Promise<Set<string>> {
+  const list = (path: string) => namesOf(client, path, deadline);
+  const [waiting, delayed, dead] = jobParents(queue);
+  return new Set([
+    ...(await list(waiting)),
+    ...(await list(delayed)),
+    ...(await list(dead)).map(jobIdOf),
+    ...(await list(childOf(queue, QUEUE_ZNODES.keys))).flatMap((name) => retriedIdOf(name) ?? []),
+  ]);
 }

@@ -7,6 +7,7 @@
  * - `dead/<id>`: the data of a dead letter, with its {@link StoredFailure} in the child `failure`.
  * - `keys/<hash>.key`: the {@link KeyRecord} of a job that was added with a key.
  * - `keys/<old id>~<new id>.retry`: that of a retried dead letter. While it exists, the old job counts as unfinished.
+ * - `keys/<id>.outcome`: "cancelled", or the id under which the job was retried. It lasts while a record leads to it.
  */
 import { integer, nonEmptyString, options } from "../../base/arguments/index.ts";
 import { parseStored } from "../shared/stored-json.ts";
@@ -41,18 +42,32 @@ export function retriedIdOf(recordName: string): string | undefined {
   return /^(.+)~.+\.retry$/.exec(recordName)?.[1];
 }
 
+export const CANCELLED = "cancelled";
+
+export function outcomeName(id: string): string {
+  return `${id}.outcome`;
+}
+
+/** The id in such a name, or undefined for any other name. */
+export function outcomeIdOf(name: string): string | undefined {
+  return /^(.+)\.outcome$/.exec(name)?.[1];
+}
+
 export interface KeyRecord {
   readonly id: string;
   /** How long the record stays after `finished` has been set. */
   readonly keepMs: number;
   /** 1 once a sweep has found the job gone. Setting a digit needs no room in a full quota. */
   readonly finished: number;
+  /** 1 if the job was cancelled while a quota had no room for its outcome. */
+  readonly cancelled?: number | undefined;
 }
 
 const KEY_RECORD = options({
   id: nonEmptyString.required(),
   keepMs: integer({ from: 0 }).required(),
   finished: integer({ from: 0, to: 1 }).required(),
+  cancelled: integer({ from: 0, to: 1 }),
 });
 
 export function keyRecordText(record: KeyRecord): string {

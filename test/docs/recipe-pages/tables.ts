@@ -21,7 +21,7 @@ import { PUT, TAKE } from "../../../src/recipes/queues/item-store.ts";
 import { LOCKING_QUEUE, LOCKING_QUEUE_PUT } from "../../../src/recipes/queues/locking-queue.ts";
 import { PRIORITY_QUEUE, QUEUE } from "../../../src/recipes/queues/queue.ts";
 import { WORK } from "../../../src/recipes/queues/queue-worker.ts";
-import { WORKER_QUEUE_PAUSE, WORKER_QUEUE_PUT } from "../../../src/recipes/queues/worker-queue.ts";
+import { WORKER_QUEUE_JOBS, WORKER_QUEUE_PAUSE, WORKER_QUEUE_PUT } from "../../../src/recipes/queues/worker-queue.ts";
 import { SCHEDULED_JOB } from "../../../src/recipes/scheduling/scheduled-job.ts";
 import { REPORTS } from "../../../src/recipes/shared/report.ts";
 import { VALUES } from "../../../src/recipes/shared/value-format.ts";
@@ -143,6 +143,7 @@ export const TABLES: Readonly<Record<string, Readonly<Record<string, readonly Ta
     WorkerQueue: [
       ["new WorkerQueue(client, path, options)", "shared/value-format", "VALUES", VALUES],
       ["put(job, options)", "queues/worker-queue", "WORKER_QUEUE_PUT", WORKER_QUEUE_PUT],
+      ["jobs(options)", "queues/worker-queue", "WORKER_QUEUE_JOBS", WORKER_QUEUE_JOBS],
       ["pause(options)", "queues/worker-queue", "WORKER_QUEUE_PAUSE", WORKER_QUEUE_PAUSE],
       ["work(handler, options)", "queues/queue-worker", "WORK", WORK],
     ],

@@ -7,6 +7,7 @@ import { sweepKeys } from "../../../src/recipes/queues/key-sweep.ts";
 import { Deadline } from "../../../src/recipes/shared/deadline.ts";
 import { QUIET } from "../../support/applications.ts";
 import { REQUEST_FAULTS, startRequestTap } from "../../support/recipes/request-tap.ts";
+import { until } from "../../support/until.ts";
 import { BASE, sharedServer, TIMEOUT_MS } from "./shared-world.ts";
 
 /** Prepares a queue through `direct`, and makes its call with `faulty`. */
@@ -61,9 +62,34 @@ const CASES: Record<string, Case> = {
     await worker.stop();
     expect(await faulty((queue) => queue.retry(id))).toBe(true);
     await sweepKeys(zk, direct.path, 0, new Deadline("sweeping"));
-    const records = (await zk.childrenWithData(`${direct.path}/keys`)).children;
+    const records = (await zk.childrenWithData(`${direct.path}/keys`)).children.filter(({ name }) => !name.endsWith(".outcome"));
     expect(records.map(({ data }) => JSON.parse(`${Buffer.from(data!)}`).finished)).toEqual([0, 0]);
     expect([await direct.put(2, options), await direct.size()]).toEqual([id, 1]);
+  },
+  async "put that replaces a job"(direct, faulty) {
+    const replaces = await direct.put(1, { ...KEY, delayMs: 900_000 });
+    const id = await faulty((queue) => queue.put(2, { ...KEY, replaces }));
+    expect([await direct.put(3, { ...KEY, replaces }), await idsOfJobs(direct)]).toEqual([id, [id]]);
+  },
+  async "cancel of a job with a key"(direct, faulty) {
+    const id = await direct.put(1, KEY);
+    await faulty((queue) => queue.cancel(id)).catch((error) => expect(error.outcome).toBe("unknown"));
+    await expect(direct.put(2, KEY)).rejects.toMatchObject({ code: "JOB_CANCELLED", id });
+  },
+  async "find and jobs"(direct, faulty) {
+    const job = { id: await direct.put(1, KEY), state: "waiting", value: 1 };
+    const found = await faulty(async (queue) => [await queue.find(KEY), await queue.jobs()]);
+    expect(found).toMatchObject([job, { jobs: [job] }]);
+  },
+  async "work on a backlog"(direct, faulty, zk) {
+    const ids = await Promise.all([1, 2, 3].map((job) => direct.put(job)));
+    const ran: string[] = [];
+    await faulty(async (queue) => {
+      await using _ = queue.work((_, { id }) => ran.push(id), FAST);
+      await direct.drained();
+    });
+    expect(ran.toSorted()).toEqual(ids);
+    await until("the locks are gone", async () => (await zk.exists(`${direct.path}/taken`))!.numChildren === 0, TIMEOUT_MS);
   },
   cancel: cancelling(0),
   "cancel of a delayed job": cancelling(900_000),

@@ -89,7 +89,8 @@ test("a queue that is restored from its export keeps its pause and its keys, and
   expect(await menagerie("export", queue.path, file)).toMatchObject({ code: 0 });
   await zk.deleteAll(queue.path);
   expect(await menagerie("import", file)).toMatchObject({ code: 0 });
-  expect([await put("waiting"), await put("cancelled")]).toEqual(ids);
+  expect(await put("waiting")).toBe(ids[0]);
+  await expect(put("cancelled")).rejects.toMatchObject({ code: "JOB_CANCELLED", id: ids[1] });
   expect(await stateOf(queue.path)).toMatchObject({ paused, waiting: 1 });
   expect(ids).not.toContain(await put("new"));
 });

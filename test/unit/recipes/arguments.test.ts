@@ -296,6 +296,8 @@ const CLASSES: Readonly<Record<string, Subject>> = {
     constructor: [PATH, provided({ schema: [], codec: [], ...ERRORS })],
     methods: {
       put: [one("value", 1, ...ALL), provided({ ...PUT, priority: NUMBER, key: ["text", "path"] })],
+      find: [one("job", "entry-100-0000000007"), ...WAITS],
+      jobs: [provided({ ...WAIT, after: [] })],
       cancel: [one("id", "entry-100-0000000007"), ...WAITS],
       pause: [provided({ ...WAIT, identifier: ["text", "path"] })],
       resume: WAITS,
@@ -313,6 +315,7 @@ const CLASSES: Readonly<Record<string, Subject>> = {
 /** Classes that only the recipes create. Their methods take no arguments, or are covered by another test. */
 const RESULTS = [
   "Hold",
+  "JobError",
   "LiveConfig",
   "LostError",
   "MissedRunError",

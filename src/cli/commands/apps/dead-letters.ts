@@ -1,5 +1,5 @@
 import { listDeadLetterIds, readDeadLetters, repairDeadLetters } from "../../../applications/dead-letters.ts";
-import type { DeadLetterRow } from "../../../applications/types.ts";
+import type { DeadLetterRow, JobRow } from "../../../applications/types.ts";
 import { amount, gapsOf, repairText } from "../../../applications/wording.ts";
 import { ageText } from "../../../base/age-text.ts";
 import { wallMs } from "../../../base/real-time.ts";
@@ -47,15 +47,20 @@ export function listDeadLetters(invocation: Invocation<DeadFlags>): Promise<numb
   return withSession(invocation, list, READER_OPTIONS);
 }
 
-function linesOf({ id, failedAtMs, attempts, error, bytes, data, dataBase64 }: DeadLetterRow): string[] {
-  const text = data ?? dataBase64 ?? "";
-  const rest = text.length > DATA_CHARS_MAX ? `… (${amount(bytes, "byte")})` : "";
+function linesOf(letter: DeadLetterRow): string[] {
+  const { id, failedAtMs, attempts, error } = letter;
   return [
     `${id}  failed ${ageText(wallMs() - failedAtMs)} ago, after ${amount(attempts, "attempt")}`,
     `  error: ${error}`,
-    `  data${dataBase64 === undefined ? "" : " in base64"}: ${textStart(text, DATA_CHARS_MAX)}${rest}`,
+    dataLine(letter),
     "",
   ];
+}
+
+export function dataLine({ bytes, data, dataBase64 }: Pick<JobRow, "data" | "dataBase64"> & { bytes: number }): string {
+  const text = data ?? dataBase64 ?? "";
+  const rest = text.length > DATA_CHARS_MAX ? `… (${amount(bytes, "byte")})` : "";
+  return `  data${dataBase64 === undefined ? "" : " in base64"}: ${textStart(text, DATA_CHARS_MAX)}${rest}`;
 }
 
 /** `menagerie apps retry` and `menagerie apps discard`. */

@@ -104,12 +104,6 @@ keyed("a key lasts while its job is delayed, in a backoff, dead, and retried twi
   expect(await recordsOf(a)).toEqual([]);
 });
 
-keyed("a late repetition does not bring back a cancelled job", async (a) => {
-  const id = await open(a).put(1, KEY);
-  await open(a).cancel(id);
-  expect([await open(a).put(1, KEY), await open(a).size()]).toEqual([id, 0]);
-});
-
 keyed("a job that is restored keeps its key, although it was found to be gone", async (a, b) => {
   await open(a).pause();
   open(b).work(() => {});
@@ -151,10 +145,9 @@ keyed("a program that runs every hour can use the same keys each time", async (a
 
 keyed("a key expires although it is the only one that is put, and no worker runs", async (a) => {
   const queue = open(a);
-  const id = await queue.put(1, KEY);
-  await queue.cancel(id);
+  await queue.cancel(await queue.put(1, KEY));
   const startMs = a.nowMs;
-  while ((await queue.put(1, KEY)) === id && a.nowMs - startMs < 60 * MINUTE) await a.sleep(MINUTE);
+  while ((await resultOf(queue.put(1, KEY))) === "JobError not-applied" && a.nowMs - startMs < 60 * MINUTE) await a.sleep(MINUTE);
   expect(a.nowMs - startMs).toBeGreaterThanOrEqual(10 * MINUTE);
   expect(a.nowMs - startMs).toBeLessThan(15 * MINUTE);
 });

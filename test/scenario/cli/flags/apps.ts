@@ -1,6 +1,7 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { expect } from "vitest";
+import { WorkerQueue } from "../../../../src/recipes/index.ts";
 import { addDeadLetters } from "../../../support/applications.ts";
 import type { FlagCases } from "../../../support/cli/flag-cases.ts";
 import type { FlagWorld } from "../../../support/cli/flag-world.ts";
@@ -9,6 +10,23 @@ import { until } from "../../../support/until.ts";
 async function queueOf(t: FlagWorld): Promise<string> {
   await addDeadLetters(t.zk, `${t.path}/queue`, 3);
   return `${t.path}/queue`;
+}
+
+/** A queue with a waiting job, and a delayed one whose key is "k". */
+async function jobsOf(t: FlagWorld): Promise<WorkerQueue> {
+  const queue = new WorkerQueue(t.zk, `${t.path}/queue`);
+  await queue.put("first");
+  await queue.put("second", { key: "k", delayMs: 3_600_000, priority: 7 });
+  return queue;
+}
+
+const FIRST_ID = "entry-100-0000000000";
+
+async function reschedules(t: FlagWorld): Promise<void> {
+  const queue = await jobsOf(t);
+  await t.ok(`apps reschedule ${queue.path} --job-key k --delay 0`);
+  expect(await queue.find({ key: "k" })).toMatchObject({ id: "entry-007-0000000001", value: "second" });
+  expect(await queue.size()).toBe(2);
 }
 
 const emptiesQueue = (line: string) => async (t: FlagWorld) => {
@@ -51,6 +69,38 @@ export default {
       await t.ok(`apps ${t.path} --prometheus-file ${join(t.dir, "apps.prom")}`);
       expect(existsSync(join(t.dir, "apps.prom"))).toBe(true);
     },
+  },
+  "apps jobs": {
+    line: async (t) => `apps jobs ${(await jobsOf(t)).path}`,
+    "--state": async (t) =>
+      expect(await t.ok(`apps jobs ${(await jobsOf(t)).path} --state delayed`)).toMatch(/^entry-007.*delayed.*\n.*second.*\n\n1 job/),
+    "--after": async (t) =>
+      expect(await t.ok(`apps jobs ${(await jobsOf(t)).path} --after ${FIRST_ID}`)).not.toContain("first"),
+    "--page-size": async (t) =>
+      expect(await t.ok(`apps jobs ${(await jobsOf(t)).path} --page-size 1`)).toContain(`--after ${FIRST_ID}`),
+  },
+  "apps find": {
+    line: async (t) => `apps find ${(await jobsOf(t)).path} ${FIRST_ID}`,
+    async "--job-key"(t) {
+      const { path } = await jobsOf(t);
+      expect(await t.json(`apps find ${path} --job-key k --json`)).toMatchObject([{ state: "delayed", data: '"second"' }]);
+      expect(await t.run(`apps find ${path} --job-key other`)).toMatchObject({ code: 1 });
+    },
+  },
+  "apps cancel": {
+    line: async (t) => `apps cancel ${(await jobsOf(t)).path} ${FIRST_ID}`,
+    async "--job-key"(t) {
+      const queue = await jobsOf(t);
+      await t.ok(`apps cancel ${queue.path} --job-key k`);
+      expect(await queue.find({ key: "k" })).toMatchObject({ state: "cancelled" });
+      for (const line of [`cancel ${queue.path}`, `reschedule ${queue.path} --delay 1h`])
+        expect(await t.run(`apps ${line} --job-key k`)).toMatchObject({ code: 1 });
+    },
+  },
+  "apps reschedule": {
+    line: async (t) => `apps reschedule ${(await jobsOf(t)).path} --job-key k --delay 2h`,
+    "--job-key": reschedules,
+    "--delay": reschedules,
   },
   "apps dead": {
     line: async (t) => `apps dead ${await queueOf(t)}`,

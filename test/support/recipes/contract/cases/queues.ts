@@ -68,6 +68,20 @@ const puttingOnce = (delayMs: number): CallCase => ({
   effects: (observer) => jobs(observer).size(),
   sharesEffect: true,
 });
+const replacing = (isCancelled: boolean): CallCase => ({
+  ...calling(jobs, (items, wait) => items.put(2, { ...wait, ...KEY, replaces: FIRST_ID, delayMs: 900_000 })),
+  writesToAnyZnode: true,
+  async setUp(observer) {
+    await jobs(observer).put(1, KEY);
+    if (isCancelled) await jobs(observer).cancel(FIRST_ID);
+  },
+  async effects(observer) {
+    const values = (await jobs(observer).jobs()).jobs.map(({ value }) => value);
+    expect(values.length).toBeLessThanOrEqual(1);
+    return values.filter((value) => value === 2).length;
+  },
+  sharesEffect: true,
+});
 async function isPaused({ zk }: Actor): Promise<boolean> {
   return ((await zk.exists(`${PATH}/taken`))?.dataLength ?? 0) > 0;
 }
@@ -167,6 +181,29 @@ export const CASES: CallCases = {
       await observer.zk.create(`${PATH}/taken`);
     },
     effects: async (observer) => 1 - (await jobs(observer).size()),
+  },
+  "WorkerQueue.cancel: with a key": {
+    ...calling(jobs, async (items, wait) => (await items.cancel(FIRST_ID, wait)).isCancelled),
+    setUp: (observer) => jobs(observer).put(1, KEY),
+    async effects(observer) {
+      const state = (await jobs(observer).find(KEY))?.state;
+      expect(state).not.toBe("finished");
+      return Number(state === "cancelled");
+    },
+  },
+  "WorkerQueue.put: replacing a waiting job": replacing(false),
+  "WorkerQueue.put: replacing a cancelled job": replacing(true),
+  "WorkerQueue.find": {
+    ...calling(jobs, (items, wait) => items.find(KEY, wait)),
+    setUp: (observer) => jobs(observer).put(1, KEY),
+  },
+  "WorkerQueue.find: a dead letter": {
+    ...calling(jobs, (items, wait) => items.find(FIRST_ID, wait)),
+    setUp: addDeadLetter,
+  },
+  "WorkerQueue.jobs": {
+    ...calling(jobs, (items, wait) => items.jobs(wait)),
+    setUp: (observer) => Promise.all([jobs(observer).put(1), jobs(observer).put(2, { delayMs: 900_000 })]),
   },
   "WorkerQueue.pause": {
     ...calling(jobs, (items, wait) => items.pause(wait)),
