@@ -317,6 +317,7 @@ describe("a tree of 300 children", () => {
     addresses: () => has(call("addresses", { ids: [session()] }), "127.0.0.1"),
     watchers: () => has(call("watchers", { path: PATH }), session()),
     traffic: () => call("traffic"),
+    aclWarning: () => call("aclWarning"),
     applications: () => has(pieces("applications", { path: "/" }), QUEUE),
     applicationsAt: () => has(call("applicationsAt", { path: QUEUE }), VALUE_START),
     deadLetters: () => has(call("deadLetters", { path: QUEUE }), VALUE_START),
@@ -363,12 +364,14 @@ describe("a tree of 300 children", () => {
       await call("removeRule", { id: await page.call("enforceRule", { id }) });
     }),
     importInspect: "importWrite",
+    importSurroundings: "importWrite",
     importTrial: "importWrite",
     importBegin: "importWrite",
     importMark: "importWrite",
     importWrite: withZnode(async (path) => {
       const znodes = [{ path: `${path}/${NAME}`, data: VALUE, acl: [LOCAL_ACL] }];
       await call("importInspect", { znodes });
+      await call("importSurroundings", { path });
       expect(await page.call("importTrial", { znodes })).toBeNull();
       const { anchor } = await page.call("importBegin", { path });
       await call("importWrite", { znodes });

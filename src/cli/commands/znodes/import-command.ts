@@ -16,6 +16,7 @@ import {
   readDirectory,
 } from "../../directory/read-directory.ts";
 import { CliError, CliExit } from "../../frame/cli-error.ts";
+import { commandLine } from "../../frame/command-hint.ts";
 import { confirm } from "../../frame/confirmation.ts";
 import type { Invocation } from "../../frame/definition.ts";
 import { checkPath } from "../../frame/path-check.ts";
@@ -34,7 +35,6 @@ export interface ImportCommandFlags extends ImportFlags {
   readonly prune?: boolean;
   readonly yes?: boolean;
   readonly exitCode?: boolean;
-  readonly acl?: string;
 }
 
 /** `menagerie import`. */
@@ -68,8 +68,9 @@ export async function importCommand(invocation: Invocation<ImportCommandFlags>):
       prunes: flags.prune,
       prefersAtomic: true,
       sourceWarnings,
+      consent: { widenAcls: flags.widenAcls, yes: flags.yes, prompt },
       ...source.settings,
-      ...(acl !== undefined && { defaultAcl: aclToEntries(aclArgument(acl, root)) }),
+      ...(acl !== undefined && { acl: aclToEntries(aclArgument(acl, root)) }),
       async onPlanned(change) {
         preview = previewImport(change, dryRun, explain);
         hasDrift = Boolean(change.raised?.length);
@@ -90,7 +91,7 @@ export async function importCommand(invocation: Invocation<ImportCommandFlags>):
         context.deferTermination();
       },
       onApplied(target) {
-        undo = `menagerie ${undoArguments(target)}`;
+        undo = commandLine(undoArguments(target)!, flags);
       },
     };
     const result = await runImport("import", source, request, context);
