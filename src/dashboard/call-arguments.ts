@@ -84,6 +84,10 @@ export const ARGUMENTS = {
     order: oneOf(...DEAD_LETTER_ORDERS).default("failed"),
     direction: oneOf("ascending", "descending").default("descending"),
   }),
+  job: strictOptions({ path, id: string, key: nonEmptyString }),
+  jobs: strictOptions({ path, state: oneOf("waiting", "delayed", "running"), after: string }),
+  cancelJob: strictOptions({ path, id: string.required() }),
+  rescheduleJob: strictOptions({ path, id: string.required(), key: nonEmptyString.required(), delay: string.required() }),
   pause: strictOptions({ path, action: oneOf("pause", "resume").required() }),
   repair: strictOptions({
     path,

@@ -7,11 +7,15 @@ import { wallMs } from "../base/real-time.ts";
 import { MENAGERIE_VERSION } from "../base/version.ts";
 import type { Client } from "../client/index.ts";
 import {
+  cancelJob,
+  findJob,
+  listJobs,
   pauseOrResume,
   readApplicationsAt,
   readDeadLetterIds,
   readDeadLetters,
   repairDeadLetters,
+  rescheduleJob,
   searchOfPage,
 } from "./application-calls.ts";
 import { ARGUMENTS } from "./call-arguments.ts";
@@ -51,6 +55,8 @@ export const OPEN_CALLS: ReadonlySet<string> = new Set<keyof Responses | keyof P
   "applications",
   "applicationsAt",
   "deadLetters",
+  "job",
+  "jobs",
   "changes",
   "stats",
   "read",
@@ -118,6 +124,10 @@ export const CALLS: { readonly [Name in keyof Responses]: (call: PageCall) => Pr
   deadLetters: readDeadLetters,
   deadLetterIds: readDeadLetterIds,
   repair: repairDeadLetters,
+  job: findJob,
+  jobs: listJobs,
+  cancelJob,
+  rescheduleJob,
   pause: pauseOrResume,
   async changes({ site, validate, client }) {
     const { after, path, values } = validate(ARGUMENTS.changes);

@@ -14,6 +14,7 @@ import { validatePath } from "../../values/paths.ts";
 import { listTable } from "../../viewers/application-tables.ts";
 import { KnownApplications } from "../known-applications.tsx";
 import { ApplicationCards } from "./application-cards.tsx";
+import { JobsCard } from "./jobs-card.tsx";
 import { ThresholdsDialog } from "./thresholds-dialog.tsx";
 import { useSearch } from "./use-search.ts";
 import { SearchVerdict } from "./verdict.tsx";
@@ -31,6 +32,7 @@ function Applications({ path }: { path: string }) {
   const { value, failure } = polled;
   const own = value?.applications.filter((each) => each.path === path) ?? [];
   const below = useMemo(() => value?.applications.filter((each) => each.path !== path) ?? [], [value]);
+  const queue = own.find((each) => each.kind === "queue");
   const isOneApplication = own.length > 0 && below.length === 0;
   const note =
     path === "/" ? (
@@ -72,6 +74,7 @@ function Applications({ path }: { path: string }) {
       {own.map((application) => (
         <Findings key={application.kind} application={application} />
       ))}
+      {queue?.isPausable && <JobsCard queue={path} />}
       {own.length > 0 && <ApplicationCards path={path} isExpected />}
       {value === undefined && <LoadingCard />}
       {value && below.length > 0 && <List applications={below} timeMs={value.timeMs} />}

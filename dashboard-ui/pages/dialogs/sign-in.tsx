@@ -7,6 +7,7 @@ import { call, failureOf, token } from "../../state/api.ts";
 import { route } from "../../state/route.ts";
 import { about, isSigningIn, mayWrite } from "../../state/visitor.ts";
 import { validatePath } from "../../values/paths.ts";
+import { closeJobChange } from "../applications/job-dialog.tsx";
 import { closePause } from "../applications/pause-button.tsx";
 import { closeRepair } from "../applications/repair-dialog.tsx";
 import { closeDialog } from "./requested.tsx";
@@ -46,6 +47,7 @@ export function SignInDialog() {
     closeDialog();
     closeRepair();
     closePause();
+    closeJobChange();
   };
   const skipPassword = async (): Promise<void> => {
     try {

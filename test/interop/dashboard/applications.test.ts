@@ -4,7 +4,7 @@ import type { Browser } from "playwright-core";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { type Client, parseAcl } from "../../../src/client/index.ts";
 import { PATHS_MAX } from "../../../src/dashboard/shared/api.ts";
-import { PartitionWorker } from "../../../src/recipes/index.ts";
+import { PartitionWorker, WorkerQueue } from "../../../src/recipes/index.ts";
 import { addDeadLetters, failJobs, QUIET, startBrokenShop } from "../../support/applications.ts";
 import { launchChromium, NARROW, Tab, TIMEOUT_MS, WIDE } from "../../support/dashboard/browser.ts";
 import { DashboardFixture } from "../../support/dashboard/dashboard-fixture.ts";
@@ -108,6 +108,43 @@ test("a queue is paused after a sign-in, shows by whom, and is resumed", async (
   await visitor.answer("Resume");
   await visitor.card("Queue").getByRole("button", { name: "Pause" }).waitFor();
   expect(await pause()).toBe("");
+});
+
+test("a job is found by its key and rescheduled, and another is listed and cancelled", async () => {
+  const queue = new WorkerQueue(zk, "/reminders");
+  const key = "order 17";
+  await queue.put({ text: "<b>pay</b>" }, { key, delayMs: 3_600_000 });
+  for (let job = 0; job < 21; job++) await queue.put(`reminder ${job}`);
+  await using visitor = await Tab.open(browser, fixture.urlOf(1));
+  const card = visitor.card("Find jobs");
+  const find = async (text: string): Promise<void> => {
+    await card.getByRole("searchbox").fill(text);
+    await card.getByRole("button", { name: "Find", exact: true }).click();
+  };
+  await visitor.go("applications/reminders", "Find jobs");
+  await find("order 18");
+  await visitor.see("knows no job with this key");
+  await find(key);
+  await visitor.see("<b>pay</b>", "Find jobs");
+  await checkPage("job", visitor);
+  await card.getByRole("button", { name: "Reschedule" }).click();
+  const dialog = visitor.page.getByRole("dialog");
+  await dialog.getByRole("button", { name: /without a password/i }).click();
+  await dialog.getByLabel("Delay from now").fill("48h");
+  await checkPage("reschedule", visitor);
+  await visitor.answer("Reschedule");
+  await visitor.see("Rescheduled the job");
+  const dueAtMs = expect.toSatisfy((ms) => ms > Date.now() + 47 * 3_600_000);
+  expect(await queue.find({ key })).toMatchObject({ value: { text: "<b>pay</b>" }, dueAtMs });
+  await card.getByRole("button", { name: "Waiting" }).click();
+  await card.getByRole("button", { name: "Later jobs" }).click();
+  await visitor.see("reminder 20", "Find jobs");
+  await checkPage("jobs", visitor);
+  await card.getByRole("button", { name: /^Cancel job/ }).click();
+  await visitor.answer("Remove job");
+  await visitor.see("No such jobs");
+  expect(await queue.size()).toBe(21);
+  await zk.deleteAll(queue.path);
 });
 
 test("dead letters come newest first, and discarding all spares a later one", async () => {

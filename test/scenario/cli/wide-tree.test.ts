@@ -1,4 +1,5 @@
 // Every command and every call of the dashboard, on one wide tree with long names and values outside ASCII.
+import { WorkerQueue } from "../../../src/recipes/index.ts";
 import { execFile } from "node:child_process";
 import { readdirSync, readFileSync, rmSync } from "node:fs";
 import { promisify } from "node:util";
@@ -222,6 +223,13 @@ describe("a tree of 300 children", () => {
       await ok(`apps retry ${path} --all`);
       await has(ok(`apps ${path}`), "2 waiting");
     }),
+    "apps jobs, apps find, apps cancel, apps reschedule": withQueue(async (path) => {
+      await new WorkerQueue(tree().zk, path).put(VALUE, { key: "名称" });
+      await has(ok(`apps jobs ${path}`), VALUE_START);
+      await ok(`apps reschedule ${path} --job-key 名称 --delay 1h`);
+      await has(ok(`apps find ${path} --job-key 名称`), VALUE_START);
+      await has(ok(`apps cancel ${path} --job-key 名称`), "Cancelled");
+    }),
     "apps discard": withQueue(async (path) => {
       await ok(`apps discard ${path} --all --yes`);
       await has(ok(`apps ${path}`), "1 waiting");
@@ -325,6 +333,17 @@ describe("a tree of 300 children", () => {
     repair: withQueue(async (path) => {
       await call("repair", { path, action: "retry", ids: await page.call("deadLetterIds", { path }) });
       await has(ok(`apps ${path}`), "2 waiting");
+    }),
+    job: "cancelJob",
+    jobs: "cancelJob",
+    rescheduleJob: "cancelJob",
+    cancelJob: withQueue(async (path) => {
+      const key = "名称";
+      const first = await new WorkerQueue(tree().zk, path).put(VALUE, { key });
+      await has(call("jobs", { path }), VALUE_START);
+      const { id } = await page.call("rescheduleJob", { path, id: first, key, delay: "1h" });
+      await has(call("job", { path, key }), VALUE_START);
+      await call("cancelJob", { path, id });
     }),
     pause: withQueue(async (path) => {
       await call("pause", { path, action: "pause" });
