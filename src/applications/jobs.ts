@@ -93,7 +93,8 @@ export class QueueJobs {
   }
 
   async #find({ id, key }: JobAddress, deadline: Deadline): Promise<FoundJob<unknown>> {
-    if ((id === undefined) === (key === undefined)) throw new ActionError("Give either a job's id or its key.");
+    if ((id === undefined) === (key === undefined))
+      throw new ActionError("Give either a job's id or its key.");
     if (id !== undefined) return this.#lookup.byId(checkId(id), deadline);
     const job = await this.#lookup.byKey(key!, deadline);
     if (job === undefined) throw new ActionError(`${this.#queue} knows no job with this key.`, "NONODE");

@@ -2,7 +2,7 @@ import { ActionError } from "../actions/action-error.ts";
 import { wallMs } from "../base/real-time.ts";
 import type { Client } from "../client/index.ts";
 import { ignoreCode } from "../protocol/is-code.ts";
-import { type StoredPause, storePause } from "../recipes/queues/queue-pause.ts";
+import { isSamePause, type StoredPause, storePause } from "../recipes/queues/queue-pause.ts";
 import { Deadline } from "../recipes/shared/deadline.ts";
 import { lockingQueue } from "./queues.ts";
 import { Source } from "./source.ts";
@@ -13,11 +13,17 @@ const DEADLINE_MS = 20_000;
 /**
  * Pauses or resumes a worker queue with the queue's own operation.
  * @param unnamed stands for a client that has not logged in
+ * @param shown the pause that the user has agreed to end. Any other is kept.
  * @throws ActionError if there is no such queue
  */
 export async function changePause(
   client: Client,
-  { queue, action, unnamed }: { queue: string; action: "pause" | "resume"; unnamed: string },
+  {
+    queue,
+    action,
+    unnamed,
+    shown,
+  }: { queue: string; action: "pause" | "resume"; unnamed: string; shown?: QueuePause | undefined },
 ): Promise<PauseChange> {
   await checkQueue(client, queue);
   const pause: StoredPause | undefined =
@@ -25,7 +31,8 @@ export async function changePause(
       ? { pausedBy: (await loginOf(client)) ?? unnamed, pausedAtMs: Math.floor(wallMs()) }
       : undefined;
   const deadline = new Deadline(`the ${action} of ${queue}`, { deadlineMs: DEADLINE_MS });
-  const before = await storePause(client, queue, pause, deadline);
+  const before = await storePause(client, queue, pause, deadline, shown);
+  if (before && shown && !isSamePause(before, shown)) return { hasChanged: false, paused: before };
   const paused: QueuePause | null = pause === undefined ? null : (before ?? pause);
   return { hasChanged: (before === undefined) !== (pause === undefined), paused };
 }

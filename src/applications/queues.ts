@@ -13,7 +13,7 @@ import {
   kazooQueue,
   zookeeperQueue,
 } from "../recipes/queues/queue-layout.ts";
-import { parsePause } from "../recipes/queues/queue-pause.ts";
+import { pauseOf } from "../recipes/queues/queue-pause.ts";
 import { DEAD_LETTER_ID, DELAYED_NAME, QUEUE_ZNODES } from "../recipes/queues/worker-layout.ts";
 import { APPLICATION_LIMITS } from "./limits.ts";
 import { removalsOf, stallCheck } from "./queue-stalls.ts";
@@ -140,7 +140,7 @@ export const lockingQueue: Recogniser = async (source, place, thresholds) => {
   if (isEmpty && !hasQueueLayout(place, ownLanes)) return undefined;
   const own = PARTS.filter((name) => !isOtherQueue || name !== QUEUE_ZNODES.delayed);
   const locks = parts.get(QUEUE_ZNODES.locks);
-  const paused = (locks?.bytes ? parsePause(await source.dataOf(locks)) : undefined) ?? null;
+  const paused = (locks?.bytes || locks?.version ? pauseOf(await source.stored(locks)) : undefined) ?? null;
   const { path } = place.znode;
   const limits = {
     waitingMs: thresholdMs(thresholds, "waiting", path),

@@ -3,7 +3,7 @@ import { TreeScan } from "../actions/walk/tree-scan.ts";
 import { batches } from "../base/batches.ts";
 import { inParallel } from "../base/concurrency.ts";
 import { nextTurn } from "../base/pacing.ts";
-import type { Client } from "../client/index.ts";
+import type { Client, GetResult } from "../client/index.ts";
 import { DENIED_PATHS_MAX, type ScannedStat, scannedStat } from "../protocol/children-scan.ts";
 import { childOf, nameOf } from "../protocol/path.ts";
 import { type FullQuota, fullQuotas } from "../recipes/queues/full-quotas.ts";
@@ -223,6 +223,15 @@ export class Source {
 
   async dataOf(znode: Znode | undefined): Promise<Uint8Array | undefined> {
     return znode && (await this.data([znode])).get(znode.path);
+  }
+
+  /** Unlike {@link dataOf}, it tells null data from empty data, and has the Stat of the same read. */
+  async stored({ path }: Znode): Promise<GetResult | undefined> {
+    const { client, signal } = this.#reading;
+    const [result] = await client.getMany([path], { signal });
+    this.#reading.cost++;
+    if (result!.isOk) return result;
+    return absence(result!.error) === "NOAUTH" ? this.#noteDenied(path) : undefined;
   }
 
   /** The quota that covers each of these paths, if it is full. One that may not be read is no gap of the search. */

@@ -101,10 +101,11 @@ function previewOf({ dataBase64: _, data, ...job }: JobRow): JobRow {
 }
 
 export async function pauseOrResume({ validate, client }: PageCall): Promise<Responses["pause"]> {
-  const { path: queue, action } = validate(ARGUMENTS.pause);
+  const { path: queue, action, shown } = validate(ARGUMENTS.pause);
   return (await loadPause()).changePause(await client(), {
     queue,
     action,
+    shown,
     unnamed: "a user of the dashboard",
   });
 }

@@ -87,8 +87,17 @@ export const ARGUMENTS = {
   job: strictOptions({ path, id: string, key: nonEmptyString }),
   jobs: strictOptions({ path, state: oneOf("waiting", "delayed", "running"), after: string }),
   cancelJob: strictOptions({ path, id: string.required() }),
-  rescheduleJob: strictOptions({ path, id: string.required(), key: nonEmptyString.required(), delay: string.required() }),
-  pause: strictOptions({ path, action: oneOf("pause", "resume").required() }),
+  rescheduleJob: strictOptions({
+    path,
+    id: string.required(),
+    key: nonEmptyString.required(),
+    delay: string.required(),
+  }),
+  pause: strictOptions({
+    path,
+    action: oneOf("pause", "resume").required(),
+    shown: strictOptions({ pausedBy: string.required(), pausedAtMs: integer({ from: 0 }).required() }),
+  }),
   repair: strictOptions({
     path,
     action: oneOf("retry", "discard").required(),

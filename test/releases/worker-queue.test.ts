@@ -44,7 +44,10 @@ it("the last release shares a queue's jobs and keys with today's calls", async (
   const last: typeof release = await releasedModules("b19d27691", "client/index", "recipes/index");
   await using server = await startTestServer();
   await using zk = await last.connect(server.connectString);
-  const [older, newer] = [new last.WorkerQueue(zk, "/jobs"), new WorkerQueue(await server.connect(), "/jobs")];
+  const [older, newer] = [
+    new last.WorkerQueue(zk, "/jobs"),
+    new WorkerQueue(await server.connect(), "/jobs"),
+  ];
   const replaces = await older.put("replaced", { key: "moved", delayMs: 900_000 });
   const ids = [await newer.put(0, { key: "moved", replaces }), await newer.put("cancelled", { key: "gone" })];
   await newer.cancel(ids[1]!);

@@ -76,7 +76,8 @@ function Tables(props: { path: string; isLikely: boolean; revision: number; show
         );
         const actions = (
           <>
-            {application.kind === "queue" && <PauseButton queue={application} />}
+            {/* The Applications page has this button at its top. */}
+            {showsChildren && application.kind === "queue" && <PauseButton queue={application} />}
             {link}
           </>
         );

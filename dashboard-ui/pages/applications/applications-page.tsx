@@ -15,6 +15,7 @@ import { listTable } from "../../viewers/application-tables.ts";
 import { KnownApplications } from "../known-applications.tsx";
 import { ApplicationCards } from "./application-cards.tsx";
 import { JobsCard } from "./jobs-card.tsx";
+import { PauseButton } from "./pause-button.tsx";
 import { ThresholdsDialog } from "./thresholds-dialog.tsx";
 import { useSearch } from "./use-search.ts";
 import { SearchVerdict } from "./verdict.tsx";
@@ -61,6 +62,7 @@ function Applications({ path }: { path: string }) {
   const actions = (
     <>
       {!isOneApplication && <SearchBelow />}
+      {queue && <PauseButton queue={queue} />}
       <ThresholdsButton />
     </>
   );

@@ -54,7 +54,9 @@ export function JobDialog({ request, onDone }: { request: JobRequest; onDone(tex
       onSubmit={submit}
       onClose={closeJobChange}
     >
-      <Facts facts={{ Id: <Text>{job.id}</Text>, Data: job.data ? <Text>{visibleStart(job.data)}</Text> : null }} />
+      <Facts
+        facts={{ Id: <Text>{job.id}</Text>, Data: job.data ? <Text>{visibleStart(job.data)}</Text> : null }}
+      />
       {key !== undefined && <Field label="Delay from now" placeholder="0, 30s, 5m or 2h" text={delay} />}
       <p>
         {key === undefined

@@ -28,7 +28,8 @@ const COLUMNS = ["State", "Id", "Data", "Attempts", "Due"];
 const ID = /^entry-\d{3}-(?:\d{13}-)?\d{10}$/;
 
 /** One job, or a page of the jobs in one state. `afters` has the start of each page up to that one. */
-type Query = { readonly text: string } | { readonly state: keyof typeof STATES; readonly afters: readonly string[] };
+type Query =
+  { readonly text: string } | { readonly state: keyof typeof STATES; readonly afters: readonly string[] };
 
 /** Finds and lists a worker queue's jobs. It reads nothing until the visitor asks, because a listing grows with the queue. */
 export function JobsCard({ queue }: { queue: string }) {
@@ -71,7 +72,8 @@ export function JobsCard({ queue }: { queue: string }) {
 function Jobs({ queue, query, ask }: { queue: string; query: Query; ask(query: Query): void }) {
   const key = "text" in query && !ID.test(query.text) ? query.text : undefined;
   const load = async (): Promise<JobRows> => {
-    if ("state" in query) return call("jobs", { path: queue, state: STATES[query.state], after: query.afters.at(-1) });
+    if ("state" in query)
+      return call("jobs", { path: queue, state: STATES[query.state], after: query.afters.at(-1) });
     const address = key === undefined ? { id: query.text } : { key };
     return { jobs: [await call("job", { path: queue, ...address })], next: null };
   };
@@ -98,7 +100,12 @@ function Jobs({ queue, query, ask }: { queue: string; query: Query; ask(query: Q
           Reschedule
         </button>
       )}
-      <button type="button" class="danger" aria-label={`Cancel job ${job.id}`} onClick={() => requestChange({ queue, job })}>
+      <button
+        type="button"
+        class="danger"
+        aria-label={`Cancel job ${job.id}`}
+        onClick={() => requestChange({ queue, job })}
+      >
         Cancel job
       </button>
     </div>
@@ -118,14 +125,24 @@ function Jobs({ queue, query, ask }: { queue: string; query: Query; ask(query: Q
         </Table>
       )}
       {"state" in query && (query.afters.length > 0 || value.next !== null) && (
-        <div class="card-foot"><div class="actions">
-          <button type="button" disabled={query.afters.length === 0} onClick={() => ask({ ...query, afters: query.afters.slice(0, -1) })}>
-            Earlier jobs
-          </button>
-          <button type="button" disabled={value.next === null} onClick={() => ask({ ...query, afters: [...query.afters, value.next!] })}>
-            Later jobs
-          </button>
-        </div></div>
+        <div class="card-foot">
+          <div class="actions">
+            <button
+              type="button"
+              disabled={query.afters.length === 0}
+              onClick={() => ask({ ...query, afters: query.afters.slice(0, -1) })}
+            >
+              Earlier jobs
+            </button>
+            <button
+              type="button"
+              disabled={value.next === null}
+              onClick={() => ask({ ...query, afters: [...query.afters, value.next!] })}
+            >
+              Later jobs
+            </button>
+          </div>
+        </div>
       )}
     </>
   );

@@ -1,14 +1,31 @@
 import { signal } from "@preact/signals";
-import type { QueueApplication } from "../../../src/applications/types.ts";
+import type { QueueApplication, QueuePause } from "../../../src/applications/types.ts";
+import { pauseText } from "../../../src/applications/wording.ts";
 import { Dialog } from "../../components/dialog.tsx";
-import { call } from "../../state/api.ts";
+import { Text } from "../../components/links.tsx";
+import { CallError, call } from "../../state/api.ts";
 import { isSigningIn, mayWrite } from "../../state/visitor.ts";
 import { isWritable } from "../dialogs/requested.tsx";
 
+interface PauseRequest {
+  readonly path: string;
+  readonly action: "pause" | "resume";
+  /** The pause that the dialog shows. A resume ends no other. */
+  readonly shown?: QueuePause;
+}
+
 /** The change to confirm. It is kept outside the page, which is remounted after a sign-in. */
-const requested = signal<{ readonly path: string; readonly action: "pause" | "resume" } | undefined>(
-  undefined,
-);
+const requested = signal<PauseRequest | undefined>(undefined);
+
+async function submit(request: PauseRequest): Promise<"close"> {
+  const { paused } = await call("pause", { ...request });
+  if (request.action === "pause" || paused === null) return "close";
+  if (requested.value === request) requested.value = { ...request, shown: paused };
+  throw new CallError({
+    code: "CONFLICT",
+    message: "The queue has been paused again since. Resume it only if this pause should end too.",
+  });
+}
 
 /** Closes the dialog, or forgets a change that is waiting for a sign-in. */
 export function closePause(): void {
@@ -21,7 +38,7 @@ addEventListener("hashchange", closePause);
 export function PauseButton({ queue: { path, paused, isPausable } }: { queue: QueueApplication }) {
   if (!isWritable.value || !isPausable) return null;
   const open = (): void => {
-    requested.value = { path, action: paused === null ? "pause" : "resume" };
+    requested.value = paused === null ? { path, action: "pause" } : { path, action: "resume", shown: paused };
     if (!mayWrite.value) isSigningIn.value = true;
   };
   const request = requested.value;
@@ -36,9 +53,14 @@ export function PauseButton({ queue: { path, paused, isPausable } }: { queue: Qu
           title={`${verb} this queue?`}
           path={path}
           action={verb}
-          onSubmit={() => call("pause", request).then(() => "close")}
+          onSubmit={() => submit(request)}
           onClose={closePause}
         >
+          {request.shown && (
+            <p>
+              <Text>{`Paused ${pauseText(request.shown, Date.now())}.`}</Text>
+            </p>
+          )}
           <p>
             {request.action === "pause"
               ? "Running jobs finish, and producers can still add jobs. No WorkerQueue starts another one until the queue is resumed. Consumers of kazoo, a LockingQueue or Menagerie 0.10.0 ignore the pause."

@@ -14,7 +14,11 @@ const loadPause = () => import("../commands/apps/pause.ts");
 const QUEUE: ArgumentDefinition = { syntax: "<queue>", description: "the queue's path", complete: "znode" };
 const IDS: ArgumentDefinition = { syntax: "[ids...]", description: "ids from `menagerie apps dead`" };
 const ID: ArgumentDefinition = { syntax: "[id]", description: "the job's id" };
-const JOB_KEY = { syntax: "--job-key <key>", description: "the key with which the job was put", parse: nonEmpty };
+const JOB_KEY = {
+  syntax: "--job-key <key>",
+  description: "the key with which the job was put",
+  parse: nonEmpty,
+};
 
 function thresholds(text: string, previous: readonly Threshold[] = []): Threshold[] {
   return [...previous, parseThreshold(text)];
@@ -27,7 +31,12 @@ const jobs = defineCommand<JobsFlags>({
   flags: [
     { syntax: "--state <state>", description: "only these jobs", choices: ["waiting", "delayed", "running"] },
     { syntax: "--after <id>", description: "begin after this job", parse: nonEmpty },
-    { syntax: "--page-size <count>", description: "the jobs on a page", parse: wholeNumber(1, 1000), default: 20 },
+    {
+      syntax: "--page-size <count>",
+      description: "the jobs on a page",
+      parse: wholeNumber(1, 1000),
+      default: 20,
+    },
     ...SESSION_FLAGS,
   ],
   examples: ["menagerie apps jobs /shop/orders", "menagerie apps jobs /shop/orders --state running --json"],
@@ -39,7 +48,10 @@ const find = defineCommand<JobFlags>({
   summary: "show the state of one job, given its id or its key",
   args: [QUEUE, ID],
   flags: [JOB_KEY, ...SESSION_FLAGS],
-  examples: ["menagerie apps find /shop/orders entry-100-0000000007", "menagerie apps find /shop/orders --job-key order-17"],
+  examples: [
+    "menagerie apps find /shop/orders entry-100-0000000007",
+    "menagerie apps find /shop/orders --job-key order-17",
+  ],
   run: async (invocation) => (await loadJobs()).findJob(invocation),
 });
 
@@ -48,7 +60,10 @@ const cancel = defineCommand<JobFlags>({
   summary: "remove a job that is waiting, delayed or due for a retry",
   args: [QUEUE, ID],
   flags: [JOB_KEY, ...SESSION_FLAGS],
-  examples: ["menagerie apps cancel /shop/orders entry-100-0000000007", "menagerie apps cancel /shop/orders --job-key order-17"],
+  examples: [
+    "menagerie apps cancel /shop/orders entry-100-0000000007",
+    "menagerie apps cancel /shop/orders --job-key order-17",
+  ],
   run: async (invocation) => (await loadJobs()).cancelJob(invocation),
 });
 

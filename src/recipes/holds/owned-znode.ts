@@ -1,4 +1,11 @@
-import { type ACL, type Client, type CreateMode, type Data, type Stat, ZooKeeperError } from "../../client/index.ts";
+import {
+  type ACL,
+  type Client,
+  type CreateMode,
+  type Data,
+  type Stat,
+  ZooKeeperError,
+} from "../../client/index.ts";
 import { ignoreCode, isCode } from "../../protocol/is-code.ts";
 import { childOf, nameOf } from "../../protocol/path.ts";
 import type { Deadline } from "../shared/deadline.ts";

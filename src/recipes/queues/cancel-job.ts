@@ -36,9 +36,11 @@ export function cancelJob(
       throw error;
     });
   const remove = async (job: QueuedZnodes): Promise<unknown> => {
-    const removeWith = (record: readonly WriteOp[]) => removeJob(job, (removal) => send([...removal, ...record]));
+    const removeWith = (record: readonly WriteOp[]) =>
+      removeJob(job, (removal) => send([...removal, ...record]));
     return removeWith(await keys.noteOutcome(id, CANCELLED, deadline)).catch(async (error) => {
-      const isFull = isCode(error, "QUOTAEXCEEDED") && (error as KeeperError).path?.startsWith(`${keys.path}/`);
+      const isFull =
+        isCode(error, "QUOTAEXCEEDED") && (error as KeeperError).path?.startsWith(`${keys.path}/`);
       if (!isFull) throw error;
       return removeWith(await keys.markCancelled(id, deadline));
     });

@@ -70,7 +70,9 @@ export async function claimJob<T>(
       return tryCreateOwned(client, lockPath, id, deadline, create);
     }, deadline);
     if (lock === undefined) return "missed";
-    return { item: new TakenItem(client, { path, data, value, stat: job.stat, isCounted: true }, lock, hold) };
+    return {
+      item: new TakenItem(client, { path, data, value, stat: job.stat, isCounted: true }, lock, hold),
+    };
   } catch (error) {
     if (isSessionRenewed(client, error)) return "missed";
     if (isCode(error, "NONODE", "BADVERSION")) {

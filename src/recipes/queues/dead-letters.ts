@@ -28,14 +28,7 @@ import { ItemValues } from "./item-values.ts";
 import { KeyRecords } from "./key-records.ts";
 import { kazooQueue } from "./queue-layout.ts";
 import type { TakenItem } from "./taken-item.ts";
-import {
-  DEAD_LETTER_ID,
-  FAILURE,
-  JOB_ID,
-  jobIdOf,
-  parseFailure,
-  QUEUE_ZNODES,
-} from "./worker-layout.ts";
+import { DEAD_LETTER_ID, FAILURE, JOB_ID, jobIdOf, parseFailure, QUEUE_ZNODES } from "./worker-layout.ts";
 
 /** A job that has failed too often, or whose data is invalid. */
 export interface DeadLetter<T> {
@@ -173,22 +166,26 @@ export class DeadLetters<T> {
   }
 }
 
-  /** Resolves with an ACL that can be copied, or with undefined if the znode is gone. */
-  export async function copyableAcl(client: Client, path: string, deadline: Deadline): Promise<readonly ACL[] | undefined> {
-    const read = () => client.getAcl(path, deadline.options);
-    const acl = (await retryAcrossSessions(client, read, deadline).catch(ignoreCode("NONODE")))?.acl;
-    // The server masks password hashes for a client without the admin permission.
-    if (!acl?.some(({ id }) => id.scheme === "digest" && id.id?.endsWith(":x"))) return acl;
-    const hint = "it keeps its ACL when it moves, and copying that ACL needs the admin permission";
-    throw new KeeperError({
-      code: "NOAUTH",
-      codeNumber: ErrorCode.NOAUTH,
-      path,
-      op: "getACL",
-      zxid: ZXID_NONE,
-      hint,
-    });
-  }
+/** Resolves with an ACL that can be copied, or with undefined if the znode is gone. */
+export async function copyableAcl(
+  client: Client,
+  path: string,
+  deadline: Deadline,
+): Promise<readonly ACL[] | undefined> {
+  const read = () => client.getAcl(path, deadline.options);
+  const acl = (await retryAcrossSessions(client, read, deadline).catch(ignoreCode("NONODE")))?.acl;
+  // The server masks password hashes for a client without the admin permission.
+  if (!acl?.some(({ id }) => id.scheme === "digest" && id.id?.endsWith(":x"))) return acl;
+  const hint = "it keeps its ACL when it moves, and copying that ACL needs the admin permission";
+  throw new KeeperError({
+    code: "NOAUTH",
+    codeNumber: ErrorCode.NOAUTH,
+    path,
+    op: "getACL",
+    zxid: ZXID_NONE,
+    hint,
+  });
+}
 
 /** A dead letter has its failure as a child, which those who may write the job must be able to create and delete. */
 function withChildren({ perms, id }: ACL): ACL {

@@ -133,7 +133,7 @@ export class JobKeys {
     if (replaces !== undefined && lineage !== undefined) {
       const ids = [...lineage.ids];
       // A retry by release 0.11.0 has left no outcome.
-      for (let id: string | undefined = lineage.lastId; id !== undefined; ) {
+      for (let id: string | undefined = lineage.lastId; id !== undefined;) {
         const last = id === replaces ? replaced : await read(id);
         const isOwn = ids.includes(replaces);
         if (last !== undefined && isOwn && isRunning(last.lock)) throw new JobError("JOB_RUNNING", id);
@@ -148,7 +148,9 @@ export class JobKeys {
       }
     }
     if (replaced !== undefined)
-      throw new MisuseError(`WorkerQueue.put: replaces must be the id of the key's job, and ${replaces} is another job`);
+      throw new MisuseError(
+        `WorkerQueue.put: replaces must be the id of the key's job, and ${replaces} is another job`,
+      );
     if (onGone !== undefined && !mayBeApplied) throw onGone();
     if (stored === undefined || lineage === undefined) return { removed: undefined };
     // After a lost reply, the job is this call's own, or was cancelled while this call was in progress.

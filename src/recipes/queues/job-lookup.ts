@@ -75,7 +75,7 @@ export class JobLookup<T> {
 
   /** A job can become a dead letter, and then be retried. Reading the places in that order finds it in one. */
   async byId(id: string, deadline: Deadline): Promise<FoundJob<T>> {
-    for (const seen = new Set<string>(); ; ) {
+    for (const seen = new Set<string>(); ;) {
       seen.add(id);
       const queued = await this.#read(id, readLatest, deadline);
       if (queued !== undefined) return queued;
@@ -84,7 +84,16 @@ export class JobLookup<T> {
         const letter = await this.#deadLetters.ofJob(id, deadline);
         if (letter !== undefined) {
           const { value, data, attempts, error } = letter;
-          return { id, state: "dead", value, data, attempts, dueAtMs: dueTimeOf(id), worker: undefined, error };
+          return {
+            id,
+            state: "dead",
+            value,
+            data,
+            attempts,
+            dueAtMs: dueTimeOf(id),
+            worker: undefined,
+            error,
+          };
         }
         outcome = await this.#keys.retriedAs(id, deadline);
       }
@@ -95,7 +104,7 @@ export class JobLookup<T> {
   }
 
   async byKey(key: string, deadline: Deadline): Promise<FoundJob<T> | undefined> {
-    for (let stored = await this.#keys.read(key, true, deadline); stored !== undefined; ) {
+    for (let stored = await this.#keys.read(key, true, deadline); stored !== undefined;) {
       const { record } = stored;
       const found = await this.byId(record.id, deadline);
       if (found.state !== "finished") return found;

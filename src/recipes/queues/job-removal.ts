@@ -36,7 +36,9 @@ export async function readQueued(
 ): Promise<QueuedZnodes | undefined> {
   const paths = jobPaths(queue, id);
   const stat = await retryAcrossSessions(client, () => latestStat(client, paths.path, deadline), deadline);
-  return stat === null ? undefined : { ...paths, stat, lock: await readStat(client, paths.lockPath, deadline) };
+  return stat === null
+    ? undefined
+    : { ...paths, stat, lock: await readStat(client, paths.lockPath, deadline) };
 }
 
 /** Sends a txn that removes a job that is not running. It fails if a consumer has taken the job meanwhile. */

@@ -44,7 +44,8 @@ export interface Slots extends Pick<Batch<never>, "size" | "isParallel"> {
 }
 
 /** A job that is ready for its claim, or the reason why it is not. */
-type Candidate<T> = { readonly read: ReadJob; readonly decoded: Decoded<T> } | "unread" | "missed" | "skipped";
+type Candidate<T> =
+  { readonly read: ReadJob; readonly decoded: Decoded<T> } | "unread" | "missed" | "skipped";
 
 type InvalidJobPolicy = "wait" | "leave" | "dead";
 
@@ -153,7 +154,13 @@ export class JobSource<T> {
 
   #batchOf(queue: string, slots: Slots, isEager: boolean, deadline: Deadline): Batch<ClaimedJob<T>> {
     const paths = lockingPaths(queue);
-    const context = { ...paths, client: this.#client, reads: this.#reads, pause: this.pause, hold: this.#hold };
+    const context = {
+      ...paths,
+      client: this.#client,
+      reads: this.#reads,
+      pause: this.pause,
+      hold: this.#hold,
+    };
     let candidates = new Map<string, PromiseSettledResult<Candidate<T>>>();
     /** Whether an earlier job of the batch has to wait, so that the others must not start before it. */
     let isWaiting = false;
@@ -237,10 +244,7 @@ export class JobSource<T> {
     return "skipped";
   }
 
-  readonly #decode = async (
-    path: string,
-    { data, stat }: GetResult,
-  ): Promise<[Decoded<T>] | undefined> => {
+  readonly #decode = async (path: string, { data, stat }: GetResult): Promise<[Decoded<T>] | undefined> => {
     try {
       return [{ value: await this.#format.decode(path, data) }];
     } catch (error) {

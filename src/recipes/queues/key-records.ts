@@ -48,7 +48,10 @@ export class KeyRecords {
 
   /** A key is any text, and may be confidential. UTF-8 would give all unpaired surrogates the same bytes. */
   pathOf(key: string): string {
-    return childOf(this.path, `${createHash("sha256").update(key, "utf16le").digest("hex").slice(0, 40)}.key`);
+    return childOf(
+      this.path,
+      `${createHash("sha256").update(key, "utf16le").digest("hex").slice(0, 40)}.key`,
+    );
   }
 
   async read(key: string, needsSync: boolean, deadline: Deadline): Promise<StoredKey | undefined> {
@@ -60,8 +63,11 @@ export class KeyRecords {
     return { record, stat: stored.stat };
   }
 
-  async lineageOf({ id, cancelled }: Pick<KeyRecord, "id" | "cancelled">, deadline: Deadline): Promise<KeyLineage> {
-    for (const ids = [id]; ; ) {
+  async lineageOf(
+    { id, cancelled }: Pick<KeyRecord, "id" | "cancelled">,
+    deadline: Deadline,
+  ): Promise<KeyLineage> {
+    for (const ids = [id]; ;) {
       const lastId = ids.at(-1)!;
       const outcome = await this.outcomeOf(lastId, deadline);
       if (outcome === undefined || !JOB_ID.test(outcome) || ids.includes(outcome))
@@ -115,7 +121,9 @@ export class KeyRecords {
       for (const [at, stored] of (await this.readMany(batch, deadline)).entries()) {
         const record = stored.isOk ? parseKeyRecord(stored.data) : undefined;
         if (stored.isOk && record?.cancelled === 0 && ids.has(record.id))
-          return [op.set(batch[at]!, keyRecordText({ ...record, cancelled: 1 }), { version: stored.stat.version })];
+          return [
+            op.set(batch[at]!, keyRecordText({ ...record, cancelled: 1 }), { version: stored.stat.version }),
+          ];
       }
     }
     return [];

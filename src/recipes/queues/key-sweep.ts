@@ -2,7 +2,14 @@
 // no keys, so finishing a job cannot do that. One sweep marks a record whose job is gone, and a later one deletes it.
 // Both times are the servers'.
 import { performance as realTime } from "../../base/real-time.ts";
-import { type Client, type GetResult, type KeeperError, op, type Stat, type WriteOp } from "../../client/index.ts";
+import {
+  type Client,
+  type GetResult,
+  type KeeperError,
+  op,
+  type Stat,
+  type WriteOp,
+} from "../../client/index.ts";
 import { isCode } from "../../protocol/is-code.ts";
 import { childOf } from "../../protocol/path.ts";
 import type { Deadline } from "../shared/deadline.ts";
@@ -11,7 +18,16 @@ import { waitFor } from "../shared/wakeup.ts";
 import { readStat } from "../shared/znode-calls.ts";
 import { textOf } from "../shared/znode-path.ts";
 import { KeyRecords, namesOf, RECORDS_BATCH } from "./key-records.ts";
-import { CANCELLED, jobIdOf, type KeyRecord, keyRecordText, outcomeIdOf, parseKeyRecord, QUEUE_ZNODES, retriedIdOf } from "./worker-layout.ts";
+import {
+  CANCELLED,
+  jobIdOf,
+  type KeyRecord,
+  keyRecordText,
+  outcomeIdOf,
+  parseKeyRecord,
+  QUEUE_ZNODES,
+  retriedIdOf,
+} from "./worker-layout.ts";
 
 export const SWEEP_INTERVAL_MS = 60_000;
 /** A listing returns this many names in each round trip. */
@@ -60,7 +76,10 @@ export async function sweepNow(client: Client, queue: string, deadline: Deadline
   );
   if (!keys?.numChildren) return;
   const pages = [keys, keys, ...jobs].map((stat) => Math.ceil(((stat?.numChildren ?? 0) + 1) / PAGE_LENGTH));
-  const steps = pages.reduce((sum, count) => sum + count, 1 + 2 * Math.ceil(keys.numChildren / RECORDS_BATCH));
+  const steps = pages.reduce(
+    (sum, count) => sum + count,
+    1 + 2 * Math.ceil(keys.numChildren / RECORDS_BATCH),
+  );
   if (steps * Math.max(STEP_MS_MIN, realTime.now() - startMs) <= deadline.check())
     await sweepKeys(client, queue, keys.version, deadline);
 }
@@ -132,7 +151,13 @@ export async function sweepKeys(
 }
 
 /** @param start the Stat of `keys` at the start of the sweep */
-function changeOf(path: string, record: KeyRecord, stat: Stat, isGone: boolean, start: Stat): WriteOp | undefined {
+function changeOf(
+  path: string,
+  record: KeyRecord,
+  stat: Stat,
+  isGone: boolean,
+  start: Stat,
+): WriteOp | undefined {
   // The listings may lack the job of a record that has been replaced since.
   if (stat.mzxid > start.mzxid) return undefined;
   const { version } = stat;

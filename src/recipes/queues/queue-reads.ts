@@ -64,7 +64,9 @@ export class QueueReads {
 
   async locks(deadline: Deadline, wakeup?: Wakeup): Promise<Set<string>> {
     const { locks } = this.#paths;
-    return locksAmong(locks === undefined ? [] : await childrenEnsured(this.#client, locks, deadline, wakeup));
+    return locksAmong(
+      locks === undefined ? [] : await childrenEnsured(this.#client, locks, deadline, wakeup),
+    );
   }
 
   /** Watches the parents without listing them. Resolves with false if they were watched already. */

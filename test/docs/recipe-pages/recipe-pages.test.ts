@@ -36,7 +36,15 @@ it("the pages list the members of every exported class", () => {
   const exported = Object.keys(recipes).filter((name) => /^[A-Z]/.test(name));
   // The README describes the two that all recipes share, and the pages describe their errors in prose.
   expect(
-    [...listed, "Hold", "JobError", "LostError", "MissedRunError", "PartitionError", "UnrecoverableError"].sort(),
+    [
+      ...listed,
+      "Hold",
+      "JobError",
+      "LostError",
+      "MissedRunError",
+      "PartitionError",
+      "UnrecoverableError",
+    ].sort(),
   ).toEqual(exported.sort());
 });
 

@@ -21,7 +21,11 @@ import { PUT, TAKE } from "../../../src/recipes/queues/item-store.ts";
 import { LOCKING_QUEUE, LOCKING_QUEUE_PUT } from "../../../src/recipes/queues/locking-queue.ts";
 import { PRIORITY_QUEUE, QUEUE } from "../../../src/recipes/queues/queue.ts";
 import { WORK } from "../../../src/recipes/queues/queue-worker.ts";
-import { WORKER_QUEUE_JOBS, WORKER_QUEUE_PAUSE, WORKER_QUEUE_PUT } from "../../../src/recipes/queues/worker-queue.ts";
+import {
+  WORKER_QUEUE_JOBS,
+  WORKER_QUEUE_PAUSE,
+  WORKER_QUEUE_PUT,
+} from "../../../src/recipes/queues/worker-queue.ts";
 import { SCHEDULED_JOB } from "../../../src/recipes/scheduling/scheduled-job.ts";
 import { REPORTS } from "../../../src/recipes/shared/report.ts";
 import { VALUES } from "../../../src/recipes/shared/value-format.ts";

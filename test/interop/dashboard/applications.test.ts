@@ -102,12 +102,34 @@ test("a queue is paused after a sign-in, shows by whom, and is resumed", async (
   await visitor.answer("Pause");
   await visitor.see("Paused by a user of the dashboard");
   expect(await pause()).toContain("pausedBy");
-  await visitor.see("Resume", "Queue");
   await checkPage("paused", visitor);
   await visitor.press("Resume");
+  const dialog = visitor.page.getByRole("dialog");
+  await dialog.getByText("Paused by a user of the dashboard").waitFor();
+  const queue = new WorkerQueue(zk, "/shop/hooks");
+  await queue.resume();
+  await queue.pause({ identifier: "Bob" });
+  await dialog.getByRole("button", { name: "Resume" }).click();
+  await dialog.getByText("Paused by Bob").waitFor();
+  expect(await pause()).toContain("Bob");
+  await checkPage("paused-again", visitor);
   await visitor.answer("Resume");
-  await visitor.card("Queue").getByRole("button", { name: "Pause" }).waitFor();
+  await visitor.page.getByRole("button", { name: "Pause" }).waitFor();
   expect(await pause()).toBe("");
+});
+
+test("Pause is on a phone's first screen, and follows the banner without the tables", async () => {
+  await using visitor = await Tab.open(browser, fixture.urlOf(1));
+  await visitor.page.setViewportSize(NARROW);
+  await visitor.go("applications/shop/orders", "410 Gone");
+  const box = await visitor.page.getByRole("button", { name: "Pause" }).boundingBox();
+  expect(box!.y + box!.height).toBeLessThan(NARROW.height);
+  await visitor.page.route(/applicationsAt/, () => {});
+  const queue = new WorkerQueue(zk, "/shop/orders");
+  await queue.pause({ identifier: "Ann" });
+  await visitor.see("Paused by Ann");
+  expect(await visitor.page.getByRole("button", { name: "Resume" }).count()).toBe(1);
+  await queue.resume();
 });
 
 test("a job is found by its key and rescheduled, and another is listed and cancelled", async () => {

@@ -62,7 +62,9 @@ const CASES: Record<string, Case> = {
     await worker.stop();
     expect(await faulty((queue) => queue.retry(id))).toBe(true);
     await sweepKeys(zk, direct.path, 0, new Deadline("sweeping"));
-    const records = (await zk.childrenWithData(`${direct.path}/keys`)).children.filter(({ name }) => !name.endsWith(".outcome"));
+    const records = (await zk.childrenWithData(`${direct.path}/keys`)).children.filter(
+      ({ name }) => !name.endsWith(".outcome"),
+    );
     expect(records.map(({ data }) => JSON.parse(`${Buffer.from(data!)}`).finished)).toEqual([0, 0]);
     expect([await direct.put(2, options), await direct.size()]).toEqual([id, 1]);
   },
@@ -89,7 +91,11 @@ const CASES: Record<string, Case> = {
       await direct.drained();
     });
     expect(ran.toSorted()).toEqual(ids);
-    await until("the locks are gone", async () => (await zk.exists(`${direct.path}/taken`))!.numChildren === 0, TIMEOUT_MS);
+    await until(
+      "the locks are gone",
+      async () => (await zk.exists(`${direct.path}/taken`))!.numChildren === 0,
+      TIMEOUT_MS,
+    );
   },
   cancel: cancelling(0),
   "cancel of a delayed job": cancelling(900_000),
@@ -101,6 +107,12 @@ const CASES: Record<string, Case> = {
     await direct.pause();
     await faulty((queue) => queue.resume());
     expect(await pauseOf(zk, direct)).toBe("");
+  },
+  async "resume of a pause that a quota had no room for"(direct, faulty, zk) {
+    await zk.ensurePath(`${direct.path}/taken`);
+    await zk.set(`${direct.path}/taken`, null);
+    await faulty((queue) => queue.resume());
+    expect(await zk.get(`${direct.path}/taken`)).toMatchObject({ data: { length: 0 }, stat: { version: 2 } });
   },
   async "work through a pause"(direct, faulty) {
     await direct.pause();

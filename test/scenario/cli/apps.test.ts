@@ -386,7 +386,9 @@ test("a suggested command reaches the same server with the same identity, and ha
   const listing = hintIn((await run(`/hints --auth-file ${file}`)).out);
   expect(listing).toEqual(["apps", "dead", "/hints", "--server", server.address, "--auth-file", file]);
   const { out } = await run("dead /hints --auth alice:s3cr3t");
-  expect(out).toContain(`run: menagerie apps retry /hints --all --server ${server.address} --auth USER:PASSWORD\n`);
+  expect(out).toContain(
+    `run: menagerie apps retry /hints --all --server ${server.address} --auth USER:PASSWORD\n`,
+  );
   const retry = hintIn((await runMenagerie(listing)).out);
   expect(retry.slice(4)).toEqual(listing.slice(3));
   expect((await runMenagerie(retry)).out).toContain("Retried 1 dead letter");

@@ -78,6 +78,15 @@ test("apps shows the login that has paused a queue, and the time, in its text an
   );
 });
 
+test("apps shows a pause for which a quota had no room", async () => {
+  const path = await stalledQueue();
+  await zk.create(`${path}/taken`);
+  await zk.set(`${path}/taken`, null);
+  expect((await menagerie("apps", path)).out).toContain("Paused by an unknown client");
+  expect((await menagerie("apps", "resume", path)).out).toContain("Resumed");
+  expect(await stateOf(path)).toMatchObject({ paused: null });
+});
+
 test("a queue that is restored from its export keeps its pause and its keys, and gives no id twice", async () => {
   const queue = new WorkerQueue(zk, newRoot());
   await queue.pause({ identifier: "Ann" });

@@ -1,5 +1,5 @@
 // Every command and every call of the dashboard, on one wide tree with long names and values outside ASCII.
-import { WorkerQueue } from "../../../src/recipes/index.ts";
+
 import { execFile } from "node:child_process";
 import { readdirSync, readFileSync, rmSync } from "node:fs";
 import { promisify } from "node:util";
@@ -8,6 +8,7 @@ import { PROGRAM } from "../../../src/cli/definitions/index.ts";
 import type { CommandDefinition } from "../../../src/cli/frame/definition.ts";
 import { connect } from "../../../src/client/index.ts";
 import type { Pieces, Responses } from "../../../src/dashboard/shared/api.ts";
+import { WorkerQueue } from "../../../src/recipes/index.ts";
 import { runMenagerie } from "../../support/cli/run-menagerie.ts";
 import { runShell } from "../../support/cli/run-shell.ts";
 import { DashboardCaller } from "../../support/dashboard/api-caller.ts";

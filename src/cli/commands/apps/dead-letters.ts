@@ -57,7 +57,11 @@ function linesOf(letter: DeadLetterRow): string[] {
   ];
 }
 
-export function dataLine({ bytes, data, dataBase64 }: Pick<JobRow, "data" | "dataBase64"> & { bytes: number }): string {
+export function dataLine({
+  bytes,
+  data,
+  dataBase64,
+}: Pick<JobRow, "data" | "dataBase64"> & { bytes: number }): string {
   const text = data ?? dataBase64 ?? "";
   const rest = text.length > DATA_CHARS_MAX ? `… (${amount(bytes, "byte")})` : "";
   return `  data${dataBase64 === undefined ? "" : " in base64"}: ${textStart(text, DATA_CHARS_MAX)}${rest}`;

@@ -84,7 +84,8 @@ function withJobs(
 }
 
 function addressOf({ args: [, id], flags: { jobKey: key } }: Invocation<JobFlags>): JobAddress {
-  if ((id === undefined) === (key === undefined)) throw new UsageError("Give either a job's id, or --job-key.");
+  if ((id === undefined) === (key === undefined))
+    throw new UsageError("Give either a job's id, or --job-key.");
   return { id, key };
 }
 

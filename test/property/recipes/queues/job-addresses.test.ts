@@ -69,7 +69,9 @@ scenario("a job that is running, dead or another key's is not replaced", async (
   for (const options of [{ key: "other", replaces }, { replaces }])
     await expect(open(a).put(2, options)).rejects.toMatchObject({ name: "MisuseError" });
   const fail = () => b.sleep(1000).then(() => Promise.reject(new Error("failed")));
-  open(b).work(fail, { attemptsMax: 1 }).on(() => {});
+  open(b)
+    .work(fail, { attemptsMax: 1 })
+    .on(() => {});
   for (const code of ["JOB_RUNNING", "JOB_DEAD"]) {
     await a.sleep(700);
     await expect(open(a).put(2, { ...KEY, replaces })).rejects.toMatchObject({ code, id: replaces });
@@ -98,8 +100,11 @@ scenario("find and jobs tell each state", async (a, b) => {
   for (const key of ["finished", "retrying", "running", "waiting"]) await queue.put(key, { key });
   const dueAtMs = expect.any(Number);
   await queue.put("delayed", { key: "delayed", delayMs: 60_000 });
-  const handler = (job: unknown) => (job === "retrying" ? Promise.reject(new Error()) : job === "running" && a.sleep(9000));
-  open(a).work(handler, { backoff: { initialMs: 50_000 } }).on(() => {});
+  const handler = (job: unknown) =>
+    job === "retrying" ? Promise.reject(new Error()) : job === "running" && a.sleep(9000);
+  open(a)
+    .work(handler, { backoff: { initialMs: 50_000 } })
+    .on(() => {});
   await b.sleep(1000);
   const worker = String(a.zk.session!.id);
   const jobs = [
@@ -118,7 +123,11 @@ scenario("find and jobs tell each state", async (a, b) => {
     { jobs: jobs.slice(0, 3) },
     { jobs: jobs.slice(3), next: undefined },
   ]);
-  for (const [state, places] of [["waiting", [0, 2]], ["running", [1]], ["delayed", [3]]] as const)
+  for (const [state, places] of [
+    ["waiting", [0, 2]],
+    ["running", [1]],
+    ["delayed", [3]],
+  ] as const)
     expect((await queue.jobs({ state })).jobs).toMatchObject(places.map((at) => jobs[at]));
 });
 
@@ -137,7 +146,9 @@ for (const limit of ["countHardLimit", "byteHardLimit"])
     const a = server.connect("a");
     const script = async () => {
       const id = await open(a).put(1, KEY);
-      await a.zk.createAll(`/zookeeper/quota${P}/zookeeper_limits`, { data: `count=-1,bytes=-1=;${limit}=1` });
+      await a.zk.createAll(`/zookeeper/quota${P}/zookeeper_limits`, {
+        data: `count=-1,bytes=-1=;${limit}=1`,
+      });
       await a.zk.create(`/zookeeper/quota${P}/zookeeper_stats`, { data: "count=0,bytes=0" });
       await expect(open(a).put(2)).rejects.toMatchObject({ code: "QUOTAEXCEEDED" });
       expect(await open(a).cancel(id)).toMatchObject({ isCancelled: true });

@@ -60,19 +60,22 @@ for (const producer of ["its own client", "another client"])
   });
 
 for (const change of ["deleted", "edited", "paused"] as const)
-  scenario(`a job that is ${change} between its read and its claim does not run as it was read`, async (a, b) => {
-    const id = await open(b).put("old");
-    await b.zk.create(`${P}/taken`);
-    faultAt(a, UPDATE, "stall", 1000);
-    const started: unknown[] = [];
-    open(a).work((job) => started.push(job));
-    await b.sleep(500);
-    if (change === "paused") await open(b).pause();
-    else if (change === "deleted") await b.zk.delete(`${P}/entries/${id}`);
-    else await b.zk.set(`${P}/entries/${id}`, '"new"');
-    await b.sleep(5000);
-    expect([started, await a.zk.ephemerals()]).toEqual([change === "edited" ? ["new"] : [], []]);
-  });
+  scenario(
+    `a job that is ${change} between its read and its claim does not run as it was read`,
+    async (a, b) => {
+      const id = await open(b).put("old");
+      await b.zk.create(`${P}/taken`);
+      faultAt(a, UPDATE, "stall", 1000);
+      const started: unknown[] = [];
+      open(a).work((job) => started.push(job));
+      await b.sleep(500);
+      if (change === "paused") await open(b).pause();
+      else if (change === "deleted") await b.zk.delete(`${P}/entries/${id}`);
+      else await b.zk.set(`${P}/entries/${id}`, '"new"');
+      await b.sleep(5000);
+      expect([started, await a.zk.ephemerals()]).toEqual([change === "edited" ? ["new"] : [], []]);
+    },
+  );
 
 scenario("a claim whose reply is lost costs no attempt", async (a, b) => {
   await open(b).put(1);
@@ -96,7 +99,10 @@ scenario("a worker that stops during a claim runs the attempt that it has counte
 scenario("the fencing token is the zxid that has created the lock", async (a, b) => {
   const id = await open(b).put(1);
   const token = await new Promise((resolve) =>
-    open(a).work((_, { fencingToken }) => (resolve(fencingToken), a.sleep(1000))),
+    open(a).work((_, { fencingToken }) => {
+      resolve(fencingToken);
+      return a.sleep(1000);
+    }),
   );
   expect((await b.zk.exists(`${P}/taken/${id}`))?.czxid).toEqual(token);
 });

@@ -147,7 +147,8 @@ keyed("a key expires although it is the only one that is put, and no worker runs
   const queue = open(a);
   await queue.cancel(await queue.put(1, KEY));
   const startMs = a.nowMs;
-  while ((await resultOf(queue.put(1, KEY))) === "JobError not-applied" && a.nowMs - startMs < 60 * MINUTE) await a.sleep(MINUTE);
+  while ((await resultOf(queue.put(1, KEY))) === "JobError not-applied" && a.nowMs - startMs < 60 * MINUTE)
+    await a.sleep(MINUTE);
   expect(a.nowMs - startMs).toBeGreaterThanOrEqual(10 * MINUTE);
   expect(a.nowMs - startMs).toBeLessThan(15 * MINUTE);
 });

@@ -1,7 +1,9 @@
-import { expect } from "vitest";
+import { expect, it } from "vitest";
 import { z } from "zod";
 import { parseAcl } from "../../../../src/client/index.ts";
 import { OpCode } from "../../../../src/protocol/opcode.ts";
+import { runScript } from "../../../support/recipes/actor.ts";
+import { TappedServer } from "../../../support/recipes/contract/tapped-server.ts";
 import {
   faultAt,
   offline,
@@ -87,6 +89,34 @@ scenario("a pause does not count as the idle time after which a rejected job is 
   await open(b).resume();
   await b.sleep(10_000);
   expect(await open(b).deadLetters()).toEqual([]);
+});
+
+it.each([0, 1])("a byte quota refuses neither a pause nor its end (%i earlier writes)", async (writes) => {
+  const server = new TappedServer(1, { enforcesQuota: true });
+  const a = server.connect("a");
+  const limits = `/zookeeper/quota${P}/zookeeper_limits`;
+  const limitOf = (bytes: number) => `count=-1,bytes=-1=;byteHardLimit=${bytes}`;
+  const script = async () => {
+    await open(a).put(1);
+    await a.zk.create(`${P}/taken`);
+    if (writes > 0) await a.zk.set(`${P}/taken`, "");
+    // That is room for a lock, but not for a pause.
+    await a.zk.createAll(limits, { data: limitOf(40) });
+    await a.zk.create(`/zookeeper/quota${P}/zookeeper_stats`, { data: "count=0,bytes=0" });
+    await open(a).pause();
+    open(a).work(() => {});
+    expect(await within(a, 5000, open(a).drained())).toBe("pending");
+    await open(a).resume();
+    await open(a).drained();
+    await a.zk.set(limits, limitOf(1000));
+    await open(a).pause();
+    await open(a).put("more than the limit");
+    await a.zk.set(limits, limitOf(1));
+    await open(a).resume();
+    await a.zk.set(limits, limitOf(1000));
+    await open(a).drained();
+  };
+  await runScript(server.clock, 60_000, script());
 });
 
 scenario("cancel tells in which state it has found a job", async (a, b) => {

@@ -73,17 +73,23 @@ export default {
   "apps jobs": {
     line: async (t) => `apps jobs ${(await jobsOf(t)).path}`,
     "--state": async (t) =>
-      expect(await t.ok(`apps jobs ${(await jobsOf(t)).path} --state delayed`)).toMatch(/^entry-007.*delayed.*\n.*second.*\n\n1 job/),
+      expect(await t.ok(`apps jobs ${(await jobsOf(t)).path} --state delayed`)).toMatch(
+        /^entry-007.*delayed.*\n.*second.*\n\n1 job/,
+      ),
     "--after": async (t) =>
       expect(await t.ok(`apps jobs ${(await jobsOf(t)).path} --after ${FIRST_ID}`)).not.toContain("first"),
     "--page-size": async (t) =>
-      expect(await t.ok(`apps jobs ${(await jobsOf(t)).path} --page-size 1`)).toContain(`--after ${FIRST_ID}`),
+      expect(await t.ok(`apps jobs ${(await jobsOf(t)).path} --page-size 1`)).toContain(
+        `--after ${FIRST_ID}`,
+      ),
   },
   "apps find": {
     line: async (t) => `apps find ${(await jobsOf(t)).path} ${FIRST_ID}`,
     async "--job-key"(t) {
       const { path } = await jobsOf(t);
-      expect(await t.json(`apps find ${path} --job-key k --json`)).toMatchObject([{ state: "delayed", data: '"second"' }]);
+      expect(await t.json(`apps find ${path} --job-key k --json`)).toMatchObject([
+        { state: "delayed", data: '"second"' },
+      ]);
       expect(await t.run(`apps find ${path} --job-key other`)).toMatchObject({ code: 1 });
     },
   },

@@ -5,7 +5,6 @@ import type { WorkOptions } from "../../../../src/recipes/queues/queue-worker.ts
 import { UnrecoverableError } from "../../../../src/recipes/queues/unrecoverable-error.ts";
 import { WorkerQueue } from "../../../../src/recipes/queues/worker-queue.ts";
 import { textCodec } from "../../../../src/recipes/shared/codecs.ts";
-import { beforeCall } from "../../../support/clients/before-call.ts";
 import { HeldCalls, hasSettled, nextTurn } from "../../../support/held-calls.ts";
 import { advance, instantServer, valueOrError } from "../../../support/recipes/instant-server.ts";
 

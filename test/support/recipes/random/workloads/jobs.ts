@@ -26,7 +26,11 @@ export const WORKLOADS: Workloads = {
         if (run.rng.below(5) === 0) throw new Error("failed");
         succeeded.add(id);
       };
-      const worker = open(actor).work(handler, { concurrency: 4, attemptsMax: 100, backoff: { initialMs: 50, maxMs: 200 } });
+      const worker = open(actor).work(handler, {
+        concurrency: 4,
+        attemptsMax: 100,
+        backoff: { initialMs: 50, maxMs: 200 },
+      });
       worker.on(() => {});
       return worker;
     });
@@ -40,7 +44,10 @@ export const WORKLOADS: Workloads = {
       const action = job === undefined ? "put" : run.draw("put", "cancel", "replace", "replace");
       if (action !== "put") removable.add(job!.id);
       if (action !== "cancel")
-        keyOf.set(await queue.put(key, { ...options, replaces: action === "put" ? undefined : job!.id }), key);
+        keyOf.set(
+          await queue.put(key, { ...options, replaces: action === "put" ? undefined : job!.id }),
+          key,
+        );
       else {
         const { isCancelled, state } = await queue.cancel(job!.id, run.limits(actor));
         if (isCancelled) cancelled.add(job!.id);
@@ -56,7 +63,9 @@ export const WORKLOADS: Workloads = {
       if (new Set(keys).size < keys.length) wrong.push(`a key has two of the jobs ${ids}`);
     };
     await Promise.all([
-      run.repeat((actor) => step(actor).catch((error) => (error.name === "JobError" ? undefined : Promise.reject(error)))),
+      run.repeat((actor) =>
+        step(actor).catch((error) => (error.name === "JobError" ? undefined : Promise.reject(error))),
+      ),
       run.repeat(checkKeys, [run.observer]),
       run.healed,
     ]);
@@ -64,12 +73,21 @@ export const WORKLOADS: Workloads = {
     await Promise.all(workers.map((worker) => worker.stop()));
     expect(wrong).toEqual([]);
     expect(succeeded.size).toBeGreaterThan(5);
-    expect([...untouched].filter((id) => started.has(id)), "started although cancelled").toEqual([]);
-    expect([...keyOf.keys()].filter((id) => !succeeded.has(id) && !removable.has(id)), "lost").toEqual([]);
+    expect(
+      [...untouched].filter((id) => started.has(id)),
+      "started although cancelled",
+    ).toEqual([]);
+    expect(
+      [...keyOf.keys()].filter((id) => !succeeded.has(id) && !removable.has(id)),
+      "lost",
+    ).toEqual([]);
     for (const key of new Set(keyOf.values())) {
       const { id, state } = (await open(run.observer).find({ key }))!;
       // A replaced job has a successor, so the last job of a key has either run or been cancelled.
-      expect(state === "cancelled" ? removable.has(id) : succeeded.has(id) && !cancelled.has(id), `${key}: ${id} is ${state}`).toBe(true);
+      expect(
+        state === "cancelled" ? removable.has(id) : succeeded.has(id) && !cancelled.has(id),
+        `${key}: ${id} is ${state}`,
+      ).toBe(true);
     }
   },
 };
