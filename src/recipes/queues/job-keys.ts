@@ -92,7 +92,7 @@ export class JobKeys {
         if (reservation.status === "rejected") throw reservation.reason;
         const id = reservation.value.name;
         if (keys === null) await ensurePersistent(client, records.path, deadline);
-        const record = keyRecordText({ id, keepMs, finished: 0, cancelled: 0 });
+        const record = keyRecordText({ id, keepMs, finished: 0 });
         const operations: WriteOp[] = [
           stored === undefined
             ? op.create(path, { data: record })

@@ -111,7 +111,7 @@ export class JobLookup<T> {
       // The job may have been replaced since the record was read, or have been cancelled under a full quota.
       stored = await this.#keys.read(key, false, deadline);
       if (stored?.record.id === record.id)
-        return stored.record.cancelled === 1 ? { id: found.id, state: "cancelled" } : found;
+        return stored.record.isCancelled ? { id: found.id, state: "cancelled" } : found;
     }
     return undefined;
   }

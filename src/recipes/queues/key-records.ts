@@ -64,14 +64,14 @@ export class KeyRecords {
   }
 
   async lineageOf(
-    { id, cancelled }: Pick<KeyRecord, "id" | "cancelled">,
+    { id, isCancelled }: KeyRecord,
     deadline: Deadline,
   ): Promise<KeyLineage> {
     for (const ids = [id]; ;) {
       const lastId = ids.at(-1)!;
       const outcome = await this.outcomeOf(lastId, deadline);
       if (outcome === undefined || !JOB_ID.test(outcome) || ids.includes(outcome))
-        return { ids, lastId, isCancelled: cancelled === 1 || outcome === CANCELLED };
+        return { ids, lastId, isCancelled: isCancelled === true || outcome === CANCELLED };
       ids.push(outcome);
     }
   }
@@ -108,7 +108,7 @@ export class KeyRecords {
 
   /**
    * The operations that record a cancellation in the key's own record, which needs no room in a full quota. Finding
-   * that record takes a read of all of them. Those of release 0.11.0 have no digit for it.
+   * that record takes a read of all of them.
    */
   async markCancelled(id: string, deadline: Deadline): Promise<WriteOp[]> {
     const names = await namesOf(this.#client, this.path, deadline);
@@ -120,9 +120,9 @@ export class KeyRecords {
       const batch = paths.slice(start, start + RECORDS_BATCH);
       for (const [at, stored] of (await this.readMany(batch, deadline)).entries()) {
         const record = stored.isOk ? parseKeyRecord(stored.data) : undefined;
-        if (stored.isOk && record?.cancelled === 0 && ids.has(record.id))
+        if (stored.isOk && record !== undefined && ids.has(record.id))
           return [
-            op.set(batch[at]!, keyRecordText({ ...record, cancelled: 1 }), { version: stored.stat.version }),
+            op.set(batch[at]!, keyRecordText({ ...record, isCancelled: true }), { version: stored.stat.version }),
           ];
       }
     }

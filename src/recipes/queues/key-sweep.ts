@@ -163,9 +163,9 @@ function changeOf(
   const { version } = stat;
   const finished = isGone ? 1 : 0;
   // A job that was gone returns with an undo. The mark takes the time of its own txn, which follows the listings.
-  const cancelled = record.cancelled && finished && 1;
-  if (finished !== record.finished || cancelled !== record.cancelled)
-    return op.set(path, keyRecordText({ ...record, finished, cancelled }), { version });
+  const isCancelled = record.isCancelled === true && isGone;
+  if (finished !== record.finished || isCancelled !== record.isCancelled)
+    return op.set(path, keyRecordText({ ...record, finished, isCancelled }), { version });
   return isGone && start.mtime - stat.mtime >= record.keepMs ? op.delete(path, { version }) : undefined;
 }
 

@@ -59,23 +59,26 @@ export interface KeyRecord {
   readonly keepMs: number;
   /** 1 once a sweep has found the job gone. Setting a digit needs no room in a full quota. */
   readonly finished: number;
-  /** 1 if the job was cancelled while a quota had no room for its outcome. */
-  readonly cancelled?: number | undefined;
+  /**
+   * Set if the job was cancelled while a quota had no room for its outcome. Such a record has `finished` as its first
+   * field, because its size must stay, and release 0.11.0 accepts no other field.
+   */
+  readonly isCancelled?: boolean;
 }
 
 const KEY_RECORD = options({
   id: nonEmptyString.required(),
   keepMs: integer({ from: 0 }).required(),
   finished: integer({ from: 0, to: 1 }).required(),
-  cancelled: integer({ from: 0, to: 1 }),
 });
 
-export function keyRecordText(record: KeyRecord): string {
-  return JSON.stringify(record);
+export function keyRecordText({ id, keepMs, finished, isCancelled }: KeyRecord): string {
+  return JSON.stringify(isCancelled ? { finished, id, keepMs } : { id, keepMs, finished });
 }
 
 export function parseKeyRecord(data: Uint8Array | null): KeyRecord | undefined {
-  return parseStored(KEY_RECORD, data);
+  const record = parseStored(KEY_RECORD, data);
+  return record && { ...record, isCancelled: Object.keys(record)[0] === "finished" };
 }
 
 export interface StoredFailure {

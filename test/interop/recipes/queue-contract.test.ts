@@ -6,7 +6,7 @@ import { WorkerQueue } from "../../../src/recipes/index.ts";
 import { sweepKeys } from "../../../src/recipes/queues/key-sweep.ts";
 import { Deadline } from "../../../src/recipes/shared/deadline.ts";
 import { QUIET } from "../../support/applications.ts";
-import { REQUEST_FAULTS, startRequestTap } from "../../support/recipes/request-tap.ts";
+import { REQUEST_FAULTS, type RequestFault, startRequestTap } from "../../support/recipes/request-tap.ts";
 import { until } from "../../support/until.ts";
 import { BASE, sharedServer, TIMEOUT_MS } from "./shared-world.ts";
 
@@ -15,6 +15,7 @@ type Case = (
   direct: WorkerQueue,
   faulty: <T>(call: (queue: WorkerQueue) => Promise<T>) => Promise<T>,
   zk: Client,
+  fault: RequestFault,
 ) => Promise<void>;
 
 const KEY = { key: "order/17" };
@@ -83,14 +84,15 @@ const CASES: Record<string, Case> = {
     const found = await faulty(async (queue) => [await queue.find(KEY), await queue.jobs()]);
     expect(found).toMatchObject([job, { jobs: [job] }]);
   },
-  async "work on a backlog"(direct, faulty, zk) {
+  async "work on a backlog"(direct, faulty, zk, fault) {
     const ids = await Promise.all([1, 2, 3].map((job) => direct.put(job)));
     const ran: string[] = [];
     await faulty(async (queue) => {
       await using _ = queue.work((_, { id }) => ran.push(id), FAST);
       await direct.drained();
     });
-    expect(ran.toSorted()).toEqual(ids);
+    // A job whose result is lost with its session runs again.
+    expect((fault.startsWith("lose") ? ran : [...new Set(ran)]).toSorted(), fault).toEqual(ids);
     await until(
       "the locks are gone",
       async () => (await zk.exists(`${direct.path}/taken`))!.numChildren === 0,
@@ -148,6 +150,7 @@ describe.each(["menagerie", "apache-3.9"] as const)("a worker queue on %s", (kin
             new WorkerQueue(world.zk, path, QUIET),
             (call) => call(new WorkerQueue(zk, path, QUIET)),
             world.zk,
+            fault,
           );
           tap.onRequest = () => undefined;
           if (request === 1) expect(left).toBeLessThanOrEqual(0);
