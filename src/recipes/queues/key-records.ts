@@ -63,10 +63,7 @@ export class KeyRecords {
     return { record, stat: stored.stat };
   }
 
-  async lineageOf(
-    { id, isCancelled }: KeyRecord,
-    deadline: Deadline,
-  ): Promise<KeyLineage> {
+  async lineageOf({ id, isCancelled }: KeyRecord, deadline: Deadline): Promise<KeyLineage> {
     for (const ids = [id]; ;) {
       const lastId = ids.at(-1)!;
       const outcome = await this.outcomeOf(lastId, deadline);
@@ -122,7 +119,9 @@ export class KeyRecords {
         const record = stored.isOk ? parseKeyRecord(stored.data) : undefined;
         if (stored.isOk && record !== undefined && ids.has(record.id))
           return [
-            op.set(batch[at]!, keyRecordText({ ...record, isCancelled: true }), { version: stored.stat.version }),
+            op.set(batch[at]!, keyRecordText({ ...record, isCancelled: true }), {
+              version: stored.stat.version,
+            }),
           ];
       }
     }

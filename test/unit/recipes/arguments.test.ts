@@ -356,7 +356,8 @@ function silentClient(): { readonly client: Client; readonly invoked: string[] }
         ? target[name as keyof typeof target]
         : () => {
             invoked.push(name);
-            if (name === "childrenPages") return { [Symbol.asyncIterator]: () => ({ next: () => new Promise(() => {}) }) };
+            if (name === "childrenPages")
+              return { [Symbol.asyncIterator]: () => ({ next: () => new Promise(() => {}) }) };
             return name === "on" ? () => {} : new Promise(() => {});
           },
   });
