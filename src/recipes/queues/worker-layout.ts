@@ -7,6 +7,7 @@
  * - `dead/<id>`: the data of a dead letter, with its {@link StoredFailure} in the child `failure`.
  * - `keys/<hash>.key`: the {@link KeyRecord} of a job that was added with a key.
  * - `keys/<old id>~<new id>.retry`: that of a retried dead letter. While it exists, the old job counts as unfinished.
+ * - `keys/<id>.outcome`: "cancelled", or the id under which the job was retried. It lasts while a record leads to it.
  */
 import { integer, nonEmptyString, options } from "../../base/arguments/index.ts";
 import { parseStored } from "../shared/stored-json.ts";
@@ -41,12 +42,28 @@ export function retriedIdOf(recordName: string): string | undefined {
   return /^(.+)~.+\.retry$/.exec(recordName)?.[1];
 }
 
+export const CANCELLED = "cancelled";
+
+export function outcomeName(id: string): string {
+  return `${id}.outcome`;
+}
+
+/** The id in such a name, or undefined for any other name. */
+export function outcomeIdOf(name: string): string | undefined {
+  return /^(.+)\.outcome$/.exec(name)?.[1];
+}
+
 export interface KeyRecord {
   readonly id: string;
   /** How long the record stays after `finished` has been set. */
   readonly keepMs: number;
   /** 1 once a sweep has found the job gone. Setting a digit needs no room in a full quota. */
   readonly finished: number;
+  /**
+   * Set if the job was cancelled while a quota had no room for its outcome. Such a record has `finished` as its first
+   * field, because its size must stay, and release 0.11.0 accepts no other field.
+   */
+  readonly isCancelled?: boolean;
 }
 
 const KEY_RECORD = options({
@@ -55,12 +72,13 @@ const KEY_RECORD = options({
   finished: integer({ from: 0, to: 1 }).required(),
 });
 
-export function keyRecordText(record: KeyRecord): string {
-  return JSON.stringify(record);
+export function keyRecordText({ id, keepMs, finished, isCancelled }: KeyRecord): string {
+  return JSON.stringify(isCancelled ? { finished, id, keepMs } : { id, keepMs, finished });
 }
 
 export function parseKeyRecord(data: Uint8Array | null): KeyRecord | undefined {
-  return parseStored(KEY_RECORD, data);
+  const record = parseStored(KEY_RECORD, data);
+  return record && { ...record, isCancelled: Object.keys(record)[0] === "finished" };
 }
 
 export interface StoredFailure {

@@ -78,6 +78,15 @@ test("apps shows the login that has paused a queue, and the time, in its text an
   );
 });
 
+test("apps shows a pause for which a quota had no room", async () => {
+  const path = await stalledQueue();
+  await zk.create(`${path}/taken`);
+  await zk.set(`${path}/taken`, null);
+  expect((await menagerie("apps", path)).out).toContain("Paused by an unknown client");
+  expect((await menagerie("apps", "resume", path)).out).toContain("Resumed");
+  expect(await stateOf(path)).toMatchObject({ paused: null });
+});
+
 test("a queue that is restored from its export keeps its pause and its keys, and gives no id twice", async () => {
   const queue = new WorkerQueue(zk, newRoot());
   await queue.pause({ identifier: "Ann" });
@@ -89,7 +98,8 @@ test("a queue that is restored from its export keeps its pause and its keys, and
   expect(await menagerie("export", queue.path, file)).toMatchObject({ code: 0 });
   await zk.deleteAll(queue.path);
   expect(await menagerie("import", file)).toMatchObject({ code: 0 });
-  expect([await put("waiting"), await put("cancelled")]).toEqual(ids);
+  expect(await put("waiting")).toBe(ids[0]);
+  await expect(put("cancelled")).rejects.toMatchObject({ code: "JOB_CANCELLED", id: ids[1] });
   expect(await stateOf(queue.path)).toMatchObject({ paused, waiting: 1 });
   expect(ids).not.toContain(await put("new"));
 });

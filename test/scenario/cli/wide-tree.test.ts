@@ -1,4 +1,5 @@
 // Every command and every call of the dashboard, on one wide tree with long names and values outside ASCII.
+
 import { execFile } from "node:child_process";
 import { readdirSync, readFileSync, rmSync } from "node:fs";
 import { promisify } from "node:util";
@@ -7,6 +8,7 @@ import { PROGRAM } from "../../../src/cli/definitions/index.ts";
 import type { CommandDefinition } from "../../../src/cli/frame/definition.ts";
 import { connect } from "../../../src/client/index.ts";
 import type { Pieces, Responses } from "../../../src/dashboard/shared/api.ts";
+import { WorkerQueue } from "../../../src/recipes/index.ts";
 import { runMenagerie } from "../../support/cli/run-menagerie.ts";
 import { runShell } from "../../support/cli/run-shell.ts";
 import { DashboardCaller } from "../../support/dashboard/api-caller.ts";
@@ -222,6 +224,13 @@ describe("a tree of 300 children", () => {
       await ok(`apps retry ${path} --all`);
       await has(ok(`apps ${path}`), "2 waiting");
     }),
+    "apps jobs, apps find, apps cancel, apps reschedule": withQueue(async (path) => {
+      await new WorkerQueue(tree().zk, path).put(VALUE, { key: "名称" });
+      await has(ok(`apps jobs ${path}`), VALUE_START);
+      await ok(`apps reschedule ${path} --job-key 名称 --delay 1h`);
+      await has(ok(`apps find ${path} --job-key 名称`), VALUE_START);
+      await has(ok(`apps cancel ${path} --job-key 名称`), "Cancelled");
+    }),
     "apps discard": withQueue(async (path) => {
       await ok(`apps discard ${path} --all --yes`);
       await has(ok(`apps ${path}`), "1 waiting");
@@ -325,6 +334,17 @@ describe("a tree of 300 children", () => {
     repair: withQueue(async (path) => {
       await call("repair", { path, action: "retry", ids: await page.call("deadLetterIds", { path }) });
       await has(ok(`apps ${path}`), "2 waiting");
+    }),
+    job: "cancelJob",
+    jobs: "cancelJob",
+    rescheduleJob: "cancelJob",
+    cancelJob: withQueue(async (path) => {
+      const key = "名称";
+      const first = await new WorkerQueue(tree().zk, path).put(VALUE, { key });
+      await has(call("jobs", { path }), VALUE_START);
+      const { id } = await page.call("rescheduleJob", { path, id: first, key, delay: "1h" });
+      await has(call("job", { path, key }), VALUE_START);
+      await call("cancelJob", { path, id });
     }),
     pause: withQueue(async (path) => {
       await call("pause", { path, action: "pause" });

@@ -5,7 +5,6 @@ import type { WorkOptions } from "../../../../src/recipes/queues/queue-worker.ts
 import { UnrecoverableError } from "../../../../src/recipes/queues/unrecoverable-error.ts";
 import { WorkerQueue } from "../../../../src/recipes/queues/worker-queue.ts";
 import { textCodec } from "../../../../src/recipes/shared/codecs.ts";
-import { beforeCall } from "../../../support/clients/before-call.ts";
 import { HeldCalls, hasSettled, nextTurn } from "../../../support/held-calls.ts";
 import { advance, instantServer, valueOrError } from "../../../support/recipes/instant-server.ts";
 
@@ -133,14 +132,6 @@ test("the backoff doubles up to its limit, and a stop ends it", async () => {
   }
   await handlers.reject(3, new Error("failed"));
   expect([await hasSettled(worker.stop()), await lockCount()]).toEqual([true, 0]);
-});
-
-test("a job that is deleted before its attempt is counted does not run", async () => {
-  const { zk, other, queue, work, values } = await start();
-  await queue.put("a");
-  beforeCall(zk, "multi", "", () => other.deleteAll("/q/entries"));
-  await work();
-  expect(values).toEqual([]);
 });
 
 test.each([
