@@ -6,6 +6,11 @@ import { machineMemoryBytes } from "../../server/memory/machine-memory.ts";
 /** A request passes through many small functions, and by default V8 stops inlining after 920 bytes of bytecode. */
 const MORE_INLINING = "--max-inlined-bytecode-size-cumulative=3000";
 /**
+ * Ten times V8's default, because a process that admits many clients needs its processors for handshakes and not for
+ * the optimising compiler.
+ */
+const LATER_OPTIMISATION = "--invocation-count-for-turbofan=30000";
+/**
  * If two scavenges come in quick succession, all requests in flight survive the second. V8 would then allocate
  * requests in the old generation.
  */
@@ -17,7 +22,12 @@ const NO_PRETENURING = "--no-allocation-site-pretenuring";
 const NO_IDLE_SHRINKING = "--memory-reducer-gc-count=0";
 
 /** The V8 flags of every server. They change only heuristics; decision 31 has their gains. */
-export const SERVER_FLAGS: readonly string[] = [MORE_INLINING, NO_PRETENURING, NO_IDLE_SHRINKING];
+export const SERVER_FLAGS: readonly string[] = [
+  MORE_INLINING,
+  LATER_OPTIMISATION,
+  NO_PRETENURING,
+  NO_IDLE_SHRINKING,
+];
 
 /**
  * V8 shrinks a semi-space of the young generation to 1 MiB while a server is nearly idle, and then only doubles it at a
