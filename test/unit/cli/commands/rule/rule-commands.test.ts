@@ -145,7 +145,7 @@ test("list shows each kind of rule", async () => {
     "2 damaged 0 - - never session 0x3 block",
     "3 enforced 0 clientLimits of server 0 - never session 0x4 block",
     "Rule 0: why",
-    "Rule 2 has no effect, because it is cut. Remove it.",
+    "Rule 2 has no effect, because it is cut. Remove it, unless it is meant for a later release.",
     "Exempt from all rules: super users. Can change the rules: super users.",
   ]);
 });
