@@ -281,6 +281,7 @@ test("a copy or an import below a restricted znode needs a confirmation, or anot
     .setInputFiles({ name: "a.json", mimeType: "application/json", buffer });
   await confirm("Import", "/closed/file");
   await tab.see("The import is complete");
+  await tab.answer("Close");
   expect([await stored("/closed/confirmed"), await stored("/closed/file")]).toEqual(["value", "value"]);
 });
 

@@ -156,6 +156,7 @@ test("an action changes nothing if a rule restricts a part of its subtree", asyn
   onTestFinished(ruled.close);
   const { zk } = ruled;
   await zk.setAcl("/", parseAcl("auth::cdrwa,world:anyone:cdr"));
+  await addRule(zk, { rule: "subtree /t history=ip:127.0.0.1" });
   const leaves = Array.from({ length: 1000 }, (_, index) => `/t/a/b/${index}`);
   await zk.multi(["/t", "/t/a", "/t/a/b", "/t/z", "/t/z/n", ...leaves].map((path) => op.create(path)));
   for (const path of ["/t/a", "/t/z/n"]) await zk.set(path, "x".repeat(600_000));

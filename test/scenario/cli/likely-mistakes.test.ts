@@ -63,7 +63,7 @@ test.each([
   expect(await world.zk.exists(root)).toMatchObject({ aversion: 0, numChildren: 0 });
 });
 
-test.each([`acl set ROOT digest:bob:${"A".repeat(27)}=:r`, "find ROOT --larger-than 5 --smaller-than 7"])(
+test.each([`acl set ROOT digest:bob:${"A".repeat(27)}=:r,world:anyone:r`, "find ROOT --larger-than 5 --smaller-than 7"])(
   "%s gets no warning",
   async (line) => {
     expect(await menagerie(line.replace("ROOT", await world.plant()))).toMatchObject({ code: 0, err: "" });
