@@ -17,7 +17,7 @@ export function hasFailed({ version, aversion }: Pick<Stat, "version" | "aversio
 
 /**
  * The state of a job's latest attempt, or undefined if it has had none. A job stays locked during its backoff, and a
- * worker counts an attempt in the job's version once it has the lock.
+ * worker counts an attempt in the job's version, in the txn that creates the lock or later.
  */
 export function attemptStateOf(
   job: Pick<Stat, "version" | "aversion"> & { readonly mzxid: number },
@@ -25,7 +25,7 @@ export function attemptStateOf(
 ): "taken" | "failed" | "interrupted" | undefined {
   if (job.version === 0) return lock && "taken";
   if (hasFailed(job)) return "failed";
-  return lock !== undefined && job.mzxid > lock.czxid ? "taken" : "interrupted";
+  return lock !== undefined && job.mzxid >= lock.czxid ? "taken" : "interrupted";
 }
 
 /** Whether the last two attempts were interrupted. A single interruption is usually a deployment or an outage. */

@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import { lockingQueue, plainQueue } from "../../../src/applications/queues.ts";
 import { Source } from "../../../src/applications/source.ts";
 import type { Thresholds } from "../../../src/applications/thresholds.ts";
-import { OPEN_ACL } from "../../../src/client/index.ts";
+import { OPEN_ACL, op } from "../../../src/client/index.ts";
 import { entry, many, SERVER_KINDS, storedApplications } from "../../support/stored-applications.ts";
 
 const FAR_FUTURE_MS = 9e12;
@@ -48,6 +48,7 @@ describe.each(SERVER_KINDS)("a queue on a server %s", (kind) => {
     const states = {
       lock: "taken",
       "lock start": "taken",
+      claim: "taken",
       "start lock": "interrupted",
       "lock start fail": "failed",
       "start fail lock start": "taken",
@@ -56,16 +57,21 @@ describe.each(SERVER_KINDS)("a queue on a server %s", (kind) => {
       "start fail start": "interrupted",
       nothing: "waiting",
     };
-    const root = await store({ taken: "", ...many(9, (n) => `entries/${entry(n)}`) });
+    const root = await store({ taken: "", ...many(10, (n) => `entries/${entry(n)}`) });
     for (const [n, steps] of Object.keys(states).entries())
       for (const step of steps.split(" ")) {
         if (step === "lock") await world.zk.create(`${root}/taken/${entry(n)}`);
         if (step === "start") await world.zk.set(`${root}/entries/${entry(n)}`, "");
+        if (step === "claim")
+          await world.zk.multi([
+            op.create(`${root}/taken/${entry(n)}`),
+            op.set(`${root}/entries/${entry(n)}`, ""),
+          ]);
         if (step === "fail") await world.zk.setAcl(`${root}/entries/${entry(n)}`, OPEN_ACL);
       }
     const { application, jobs } = await detail(root);
     expect(jobs!.map(({ state }) => state)).toEqual(Object.values(states));
-    expect(application).toMatchObject({ taken: 3, waiting: 6, retrying: 5 });
+    expect(application).toMatchObject({ taken: 4, waiting: 6, retrying: 5 });
   });
 
   test("previews the start of each text, also behind a large or binary job", async () => {
