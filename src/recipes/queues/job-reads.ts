@@ -15,6 +15,9 @@ export interface ReadJob extends GetResult {
   readonly marker: string | undefined;
 }
 
+/** The most data that is read ahead, judged by the size of the latest job. */
+const AHEAD_BYTES_MAX = 4 * 1024 * 1024;
+
 /**
  * Reads the jobs that a worker is about to claim.
  *
@@ -29,6 +32,7 @@ export class JobReads {
   readonly #locks: string;
   readonly #ahead = new Map<string, Promise<ReadJob>>();
   #marker: { znode?: OwnedZnode } | undefined;
+  #aheadMax = Number.POSITIVE_INFINITY;
 
   constructor(client: Client, queue: string) {
     this.#client = client;
@@ -37,7 +41,7 @@ export class JobReads {
 
   /** Starts to read these children of `items`, and forgets its others. */
   readAhead(items: string, names: readonly string[], deadline: Deadline): void {
-    const paths = new Set(names.map((name) => childOf(items, name)));
+    const paths = new Set(names.slice(0, this.#aheadMax).map((name) => childOf(items, name)));
     for (const path of this.#ahead.keys())
       if (!paths.has(path) && parentOf(path) === items) this.#ahead.delete(path);
     if (this.needsMarker && paths.size > 0) this.#mark();
@@ -47,10 +51,6 @@ export class JobReads {
       read.catch(() => {});
       this.#ahead.set(path, read);
     }
-  }
-
-  has(path: string): boolean {
-    return this.#ahead.has(path);
   }
 
   /** Each read serves one claim, because a claim that fails shows that the job has changed. */
@@ -74,7 +74,9 @@ export class JobReads {
   async #read(path: string, deadline: Deadline): Promise<ReadJob> {
     const marker = this.#marker?.znode?.path;
     this.#client[PREFETCH_OFFER]();
-    return { ...(await readZnode(this.#client, path, deadline)), marker };
+    const stored = await readZnode(this.#client, path, deadline);
+    this.#aheadMax = Math.ceil(AHEAD_BYTES_MAX / stored.stat.dataLength);
+    return { ...stored, marker };
   }
 
   #mark(): void {

@@ -44,8 +44,7 @@ export interface Slots extends Pick<Batch<never>, "size" | "isParallel"> {
 }
 
 /** A job that is ready for its claim, or the reason why it is not. */
-type Candidate<T> =
-  { readonly read: ReadJob; readonly decoded: Decoded<T> } | "unread" | "missed" | "skipped";
+type Candidate<T> = { readonly read: ReadJob; readonly decoded: Decoded<T> } | "missed" | "skipped";
 
 type InvalidJobPolicy = "wait" | "leave" | "dead";
 
@@ -53,6 +52,8 @@ type InvalidJobPolicy = "wait" | "leave" | "dead";
 const IDLE_MS = 300_000;
 /** With a higher factor, one worker has most of a burst before those that lost the first race try again. */
 const BATCH_GROWTH = 1.4;
+/** After a longer time without a search, rivals may have tried the jobs that were read ahead, whose claims would fail. */
+const READS_KEPT_MS = 500;
 
 /** Finds and claims the jobs of one worker. */
 export class JobSource<T> {
@@ -60,8 +61,6 @@ export class JobSource<T> {
   readonly #path: string;
   readonly #format: ValueFormat<T>;
   readonly #onInvalid: InvalidJobPolicy;
-  /** Whether jobs may be left to other workers. Locking and unlocking such a job would wake all of them. */
-  readonly #expectsInvalid: boolean;
   readonly #hold: HoldOptions;
   readonly #invalid: InvalidItems;
   readonly #index: JobIndex;
@@ -75,6 +74,7 @@ export class JobSource<T> {
   #batchMax = Number.POSITIVE_INFINITY;
   /** When the last batch arrived. */
   #lastBatch: Moment | undefined;
+  #lastBatchMs = Number.NEGATIVE_INFINITY;
 
   constructor(
     client: Client,
@@ -88,7 +88,6 @@ export class JobSource<T> {
     this.#path = path;
     this.#format = new ValueFormat(options);
     this.#onInvalid = onInvalid;
-    this.#expectsInvalid = (options.schema ?? options.codec) !== undefined && onInvalid !== "dead";
     this.#reads = new JobReads(client, path);
     this.#invalid = new InvalidItems("a job is left to other workers", options);
     this.#index = new JobIndex(client, path, this.#changed.notify);
@@ -97,7 +96,7 @@ export class JobSource<T> {
   /** Waits for a job, and claims up to `slots.size()` of the first ones together. */
   async take(slots: Slots, deadline: Deadline): Promise<ClaimedJob<T>[]> {
     let isEager = this.#lastBatch?.isCurrent === true;
-    if (!isEager) this.#reads.forgetJobs();
+    if (performance.now() > this.#lastBatchMs + READS_KEPT_MS) this.#reads.forgetJobs();
     const batchOf = (queue: string) => this.#batchOf(queue, slots, isEager, deadline);
     for (; ; isEager = false) {
       if (this.pause.check === undefined) this.#reads.reset();
@@ -111,6 +110,7 @@ export class JobSource<T> {
       this.#batchMax = jobs === undefined ? 1 : this.#batchMax * BATCH_GROWTH;
       if (jobs !== undefined) {
         this.#lastBatch = new Moment();
+        this.#lastBatchMs = performance.now();
         return jobs;
       }
       this.#reads.reset();
@@ -164,21 +164,9 @@ export class JobSource<T> {
     let candidates = new Map<string, PromiseSettledResult<Candidate<T>>>();
     /** Whether an earlier job of the batch has to wait, so that the others must not start before it. */
     let isWaiting = false;
-    /** A job that cannot start yet keeps its turn with the lock alone, as it does during a backoff. */
-    const lock = async (name: string, decode = this.#decode): Promise<Claim<ClaimedJob<T>>> => {
-      const locking = { ...paths, decodesFirst: false, readsAhead: true, hold: this.#hold, decode };
-      const locked = await lockItem(this.#client, locking, name, deadline).catch((error) =>
-        this.#skipIfPrivate(paths.items, name, error, deadline),
-      );
-      return typeof locked === "object" ? { item: { job: locked.item } } : locked;
-    };
     const claim = async (name: string): Promise<Claim<ClaimedJob<T>>> => {
       const candidate = candidates.get(name)!;
       if (candidate.status === "rejected") throw candidate.reason;
-      if (candidate.value === "unread") {
-        isWaiting = true;
-        return lock(name);
-      }
       if (typeof candidate.value === "string") return candidate.value;
       if (this.pause.check === undefined) throw new StaleRead();
       const { read, decoded } = candidate.value;
@@ -194,24 +182,23 @@ export class JobSource<T> {
         leave();
         if (claimed !== "refused") return claimed;
       }
-      return lock(name, async (path, stored) =>
-        stored.stat.mzxid === read.stat.mzxid ? [decoded] : this.#decode(path, stored),
+      // A job that cannot start yet keeps its turn with the lock alone, as it does during a backoff.
+      const decode = async (path: string, stored: GetResult) =>
+        stored.stat.mzxid === read.stat.mzxid ? [decoded] : this.#decode(path, stored);
+      const locking = { ...paths, decodesFirst: false, readsAhead: true, hold: this.#hold, decode };
+      const locked = await lockItem(this.#client, locking, name, deadline).catch((error) =>
+        this.#skipIfPrivate(paths.items, name, error, deadline),
       );
+      return typeof locked === "object" ? { item: { job: locked.item } } : locked;
     };
     return {
       size: () => Math.min(slots.size(), Math.floor(this.#batchMax)),
       isParallel: slots.isParallel === true,
       isEager,
       readAhead: (names) => this.#reads.readAhead(paths.items, names, deadline),
-      prepare: async (names, hasRivals) => {
-        // A rival would take the jobs during the round trip of their reads, so those are sent behind the locks.
-        const locksFirst = hasRivals && !this.#expectsInvalid && this.#rejectedZxid === ZXID_ZERO;
+      prepare: async (names, unlockedZxid) => {
         const results = await Promise.allSettled(
-          names.map((name): Promise<Candidate<T>> | "unread" =>
-            locksFirst && !this.#reads.has(childOf(paths.items, name))
-              ? "unread"
-              : this.#read(paths.items, name, deadline),
-          ),
+          names.map((name) => this.#read(paths.items, name, unlockedZxid, deadline)),
         );
         // The jobs behind one that cannot be read must not overtake it.
         const failed = results.findIndex(({ status }) => status === "rejected");
@@ -223,10 +210,18 @@ export class JobSource<T> {
     };
   }
 
-  async #read(items: string, name: string, deadline: Deadline): Promise<Candidate<T>> {
+  async #read(
+    items: string,
+    name: string,
+    unlockedZxid: Zxid | undefined,
+    deadline: Deadline,
+  ): Promise<Candidate<T>> {
     const path = childOf(items, name);
     try {
       const read = await this.#reads.take(path, deadline);
+      // A rival has started the job since. It would look interrupted, and make the jobs behind it wait.
+      if (unlockedZxid !== undefined && read.stat.version > 0 && read.stat.mzxid > unlockedZxid)
+        return "missed";
       const [decoded] = (await deadline.until(this.#decode(path, read))) ?? [];
       return decoded === undefined ? "skipped" : { read, decoded };
     } catch (error) {

@@ -6,10 +6,12 @@ import {
   type ReadOp,
   type ReadResult,
   type Stat,
+  type Zxid,
 } from "../../client/index.ts";
 import { ignoreCode } from "../../protocol/is-code.ts";
 import { MULTI_READ_OPS_MAX } from "../../protocol/multi.ts";
 import { childOf } from "../../protocol/path.ts";
+import { ZXID_ZERO } from "../../protocol/zxid.ts";
 import type { Deadline } from "../shared/deadline.ts";
 import { retryAcrossSessions } from "../shared/retry.ts";
 import type { Wakeup } from "../shared/wakeup.ts";
@@ -36,6 +38,8 @@ const BATCH = { count: MULTI_READ_OPS_MAX, bytes: 128 * 1024, bytesOf: ({ path }
 
 /** The requests with which a consumer learns the state of a queue. */
 export class QueueReads {
+  /** The latest listing of the locks reflects no txn after this one. */
+  locksZxid: Zxid = ZXID_ZERO;
   readonly #client: Client;
   readonly #paths: QueuePaths;
   /** Servers before ZooKeeper 3.6 lack it. */
@@ -64,9 +68,9 @@ export class QueueReads {
 
   async locks(deadline: Deadline, wakeup?: Wakeup): Promise<Set<string>> {
     const { locks } = this.#paths;
-    return locksAmong(
-      locks === undefined ? [] : await childrenEnsured(this.#client, locks, deadline, wakeup),
-    );
+    const names = locks === undefined ? [] : await childrenEnsured(this.#client, locks, deadline, wakeup);
+    this.locksZxid = this.#client.lastZxid;
+    return locksAmong(names);
   }
 
   /** Watches the parents without listing them. Resolves with false if they were watched already. */
@@ -82,6 +86,7 @@ export class QueueReads {
     const tests = names.map((name) => op.children(childOf(items, name)));
     const ofLocks = locks === undefined ? [] : [op.children(locks)];
     const results = await this.#read([...tests, ...ofLocks, op.get(items)], deadline);
+    this.locksZxid = this.#client.lastZxid;
     const stat = statOf(results.pop());
     const locked = locks === undefined ? [] : childrenOf(results.pop());
     if (stat === undefined || locked === undefined) return undefined;

@@ -77,6 +77,21 @@ for (const change of ["deleted", "edited", "paused"] as const)
     },
   );
 
+scenario("workers that compete also lock each job in the txn that counts its attempt", async (a, b) => {
+  await fill(b, numbers(200));
+  const [workers, apart] = [new Set<Process>(), [] as unknown[]];
+  for (const worker of [a, b])
+    open(worker).work(
+      async (job, { id, fencingToken }) => {
+        workers.add(worker);
+        if ((await worker.zk.exists(`${P}/entries/${id}`))?.mzxid !== fencingToken) apart.push(job);
+      },
+      { concurrency: 4 },
+    );
+  await open(b).drained();
+  expect([workers.size, apart]).toEqual([2, []]);
+});
+
 scenario("a claim whose reply is lost costs no attempt", async (a, b) => {
   await open(b).put(1);
   faultAt(a, UPDATE, "loseReply", 200);

@@ -4,7 +4,7 @@ import { z } from "zod";
 import type { WorkOptions } from "../../../../src/recipes/index.ts";
 import { runScript } from "../../../support/recipes/actor.ts";
 import { TappedServer } from "../../../support/recipes/contract/tapped-server.ts";
-import { offline, type Process, scenario, UPDATE } from "../../../support/recipes/scenario.ts";
+import { CREATE, offline, type Process, scenario, UPDATE } from "../../../support/recipes/scenario.ts";
 
 const P = "/jobs";
 const ROUND_TRIP_MS = 30;
@@ -78,6 +78,9 @@ it.each([
     const actors = Array.from({ length: workers }, (_, at) => server.connect(`w${at}`));
     const jobs = Array.from({ length: 800 }, (_, job) => job);
     const started: number[] = [];
+    let creates = 0;
+    for (const { route } of actors)
+      route.onRequest = (frame) => void (creates += Number(CREATE.includes(frame.readInt32BE(4))));
     const script = async () => {
       const queue = new producer.recipes.WorkerQueue<number>(producer.zk, P);
       await Promise.all(jobs.map((job) => queue.put(job, { delayMs })));
@@ -87,6 +90,8 @@ it.each([
         for (const { recipes, zk } of actors)
           new recipes.WorkerQueue<number>(zk, P).work(handler, { concurrency: 16 });
       });
+      // Only the parent of the locks is created outside a claim.
+      if (delayMs === 0) expect(creates).toBeLessThanOrEqual(2 * workers);
       return (producer.nowMs - startMs) / 20;
     };
     expect(await runScript(server.clock, 400_000, script())).toBeLessThanOrEqual(roundTripsMax);
