@@ -140,7 +140,7 @@ export const lockingQueue: Recogniser = async (source, place, thresholds) => {
   if (isEmpty && !hasQueueLayout(place, ownLanes)) return undefined;
   const own = PARTS.filter((name) => !isOtherQueue || name !== QUEUE_ZNODES.delayed);
   const locks = parts.get(QUEUE_ZNODES.locks);
-  const paused = (locks?.bytes || locks?.version ? pauseOf(await source.stored(locks)) : undefined) ?? null;
+  const paused = (locks?.bytes ? pauseOf(await source.stored(locks)) : undefined) ?? null;
   const { path } = place.znode;
   const limits = {
     waitingMs: thresholdMs(thresholds, "waiting", path),

@@ -1,8 +1,7 @@
 // A worker queue's pause is the data of its `taken` znode. A worker checks that znode's version in the txn that starts
-// an attempt, so the servers decide whether the attempt or the pause comes first. If a byte quota has no room for
-// the pause, it is stored without changing the size: as null data with an odd version.
+// an attempt, so the servers decide whether the attempt or the pause comes first.
 import { integer, nonEmptyString, options } from "../../base/arguments/index.ts";
-import { type Client, type GetResult, op, type WriteOp } from "../../client/index.ts";
+import { type Client, type GetResult, KeeperError, op, type WriteOp } from "../../client/index.ts";
 import { PREFETCH_OFFER, SET_IF_UNCHANGED } from "../../protocol/children-scan.ts";
 import { isCode } from "../../protocol/is-code.ts";
 import type { Deadline } from "../shared/deadline.ts";
@@ -20,15 +19,19 @@ export interface StoredPause {
 
 const PAUSE = options({ pausedBy: nonEmptyString.required(), pausedAtMs: integer({ from: 0 }).required() });
 
-/** Stands for the name in a pause that had no room for one. */
+/** The pause for a byte quota that is nearly full. Its text is shorter than a lock's, so it fits whenever a job can start. */
+const SHORTEST: StoredPause = { pausedBy: "?", pausedAtMs: 0 };
+const SHORTEST_TEXT = JSON.stringify(SHORTEST);
 const UNNAMED = "an unknown client (a full quota)";
+/** A pause competes with producers and locks for the room that finished jobs leave. */
+const ROOM = { triesMax: 40, intervalMs: 50 };
 
 /** Returns undefined if this `taken` znode has no pause. */
 export function pauseOf(stored: Pick<GetResult, "data" | "stat"> | undefined): StoredPause | undefined {
-  // An undo of a pause can restore null data too, but then with an even version.
-  if (stored?.data === null && stored.stat.version % 2 === 1)
-    return { pausedBy: UNNAMED, pausedAtMs: stored.stat.mtime };
-  return parseStored(PAUSE, stored?.data);
+  const pause = parseStored(PAUSE, stored?.data);
+  return pause && isSamePause(pause, SHORTEST)
+    ? { pausedBy: UNNAMED, pausedAtMs: stored!.stat.mtime }
+    : pause;
 }
 
 export function isSamePause(one: StoredPause, other: StoredPause): boolean {
@@ -49,7 +52,7 @@ export function storePause(
 ): Promise<StoredPause | undefined> {
   const { items, locks } = lockingPaths(queue);
   const text = pause === undefined ? "" : JSON.stringify(pause);
-  let isFull = false;
+  let refusals = 0;
   return retryWrite(client, deadline, async () => {
     for (;;) {
       client[PREFETCH_OFFER]();
@@ -62,20 +65,29 @@ export function storePause(
         for (const path of [items, locks]) await ensurePersistent(client, path, deadline);
         continue;
       }
+      const { dataLength } = stored.stat;
+      const fitting = Buffer.byteLength(text) <= dataLength ? text : SHORTEST_TEXT;
       // While a quota is exceeded, the servers also refuse smaller data, so blanks keep the size.
-      const blanks = stored.stat.dataLength - Buffer.byteLength(text);
-      const data = !isFull ? text : blanks >= 0 ? text + " ".repeat(blanks) : null;
+      const blanks = " ".repeat(Math.max(0, dataLength - Buffer.byteLength(fitting)));
+      const data = refusals === 0 ? text : fitting + blanks;
       try {
-        const { version } = await sendWrite(client, deadline, (call) =>
-          client[SET_IF_UNCHANGED](locks, data, stored.stat, call),
-        );
-        if (data !== null || version % 2 === 1) return before;
+        await sendWrite(client, deadline, (call) => client[SET_IF_UNCHANGED](locks, data, stored.stat, call));
+        return before;
       } catch (error) {
-        if (isCode(error, "QUOTAEXCEEDED") && !isFull) isFull = true;
-        else if (!isCode(error, "BADVERSION", "NONODE")) throw error;
+        if (isCode(error, "BADVERSION", "NONODE")) continue;
+        if (!isCode(error, "QUOTAEXCEEDED")) throw error;
+        if (++refusals > ROOM.triesMax) throw withRoomNamed(error as KeeperError);
+        if (refusals > 1) await deadline.pause(ROOM.intervalMs);
       }
     }
   });
+}
+
+function withRoomNamed({ code, codeNumber, path, op, zxid }: KeeperError): KeeperError {
+  const hint =
+    `a hard quota has no room for the ${SHORTEST_TEXT.length} bytes of a pause, and no job can start either. ` +
+    `Raise it to ${SHORTEST_TEXT.length} bytes above its usage, which is too little for a job to start, and pause again`;
+  return new KeeperError({ code, codeNumber, path, op, zxid, hint });
 }
 
 /** One worker's knowledge of its queue's pause. */

@@ -78,10 +78,9 @@ test("apps shows the login that has paused a queue, and the time, in its text an
   );
 });
 
-test("apps shows a pause for which a quota had no room", async () => {
+test("apps shows a pause for whose name a quota had no room", async () => {
   const path = await stalledQueue();
-  await zk.create(`${path}/taken`);
-  await zk.set(`${path}/taken`, null);
+  await zk.create(`${path}/taken`, { data: '{"pausedBy":"?","pausedAtMs":0}' });
   expect((await menagerie("apps", path)).out).toContain("Paused by an unknown client");
   expect((await menagerie("apps", "resume", path)).out).toContain("Resumed");
   expect(await stateOf(path)).toMatchObject({ paused: null });

@@ -91,7 +91,7 @@ scenario("a pause does not count as the idle time after which a rejected job is 
   expect(await open(b).deadLetters()).toEqual([]);
 });
 
-it.each([0, 1])("a byte quota refuses neither a pause nor its end (%i earlier writes)", async (writes) => {
+it("a byte quota that lets jobs start refuses neither a pause nor its end", async () => {
   const server = new TappedServer(1, { enforcesQuota: true });
   const a = server.connect("a");
   const limits = `/zookeeper/quota${P}/zookeeper_limits`;
@@ -99,16 +99,21 @@ it.each([0, 1])("a byte quota refuses neither a pause nor its end (%i earlier wr
   const script = async () => {
     await open(a).put(1);
     await a.zk.create(`${P}/taken`);
-    if (writes > 0) await a.zk.set(`${P}/taken`, "");
-    // That is room for a lock, but not for a pause.
-    await a.zk.createAll(limits, { data: limitOf(40) });
+    await a.zk.createAll(limits, { data: limitOf(1) });
     await a.zk.create(`/zookeeper/quota${P}/zookeeper_stats`, { data: "count=0,bytes=0" });
-    await open(a).pause();
+    await expect(open(a).pause()).rejects.toMatchObject({
+      code: "QUOTAEXCEEDED",
+      message: expect.stringContaining("31 bytes"),
+    });
+    // Room for one lock appears during the call.
+    await Promise.all([open(a).pause(), a.sleep(500).then(() => a.zk.set(limits, limitOf(33)))]);
+    // Release 0.11.0 obeys this data, and an export keeps it.
+    expect((await a.zk.getJson(`${P}/taken`)).value).toEqual({ pausedBy: "?", pausedAtMs: 0 });
+    await a.zk.set(limits, limitOf(1000));
     open(a).work(() => {});
     expect(await within(a, 5000, open(a).drained())).toBe("pending");
     await open(a).resume();
     await open(a).drained();
-    await a.zk.set(limits, limitOf(1000));
     await open(a).pause();
     await open(a).put("more than the limit");
     await a.zk.set(limits, limitOf(1));
@@ -117,6 +122,14 @@ it.each([0, 1])("a byte quota refuses neither a pause nor its end (%i earlier wr
     await open(a).drained();
   };
   await runScript(server.clock, 60_000, script());
+});
+
+scenario("null data, as other clients store it, is no pause", async (a) => {
+  await open(a).put(1);
+  await a.zk.create(`${P}/taken`);
+  await a.zk.set(`${P}/taken`, null);
+  open(a).work(() => {});
+  expect(await within(a, 5000, open(a).drained())).toBe("ok");
 });
 
 scenario("cancel tells in which state it has found a job", async (a, b) => {
