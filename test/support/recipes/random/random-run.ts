@@ -81,6 +81,17 @@ export class RandomRun {
     await Promise.all(actors.map(loop));
   }
 
+  /** Starts one more process, which the workload has to {@link kill}. */
+  spawn(): Actor {
+    return this.#start(`c${10 + this.#processes.size}`);
+  }
+
+  /** Ends a process at once, as SIGKILL does. Its session lasts until it expires. */
+  kill(actor: Actor): void {
+    this.#processes.get(actor)!.kill();
+    this.cluster.network.processEnded(actor.id);
+  }
+
   #start(id: string): Actor {
     const { clock, network } = this.cluster;
     const time = new VirtualProcess(clock, new VirtualClocks(clock));

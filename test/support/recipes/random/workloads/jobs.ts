@@ -7,7 +7,7 @@ const PATH = "/recipe";
 const open = ({ recipes, zk }: Actor) => new recipes.WorkerQueue<string>(zk, PATH, { onError() {} });
 
 export const WORKLOADS: Workloads = {
-  /** A job is its key. Workers lose their sessions in the middle of attempts, as if they had been killed. */
+  /** A job is its key. Workers lose their sessions, or are killed, in the middle of attempts. */
   async "WorkerQueue with cancelled and replaced jobs"(run) {
     const keyOf = new Map<string, string>();
     const [started, succeeded, cancelled] = [new Set<string>(), new Set<string>(), new Set<string>()];
@@ -15,14 +15,17 @@ export const WORKLOADS: Workloads = {
     const removable = new Set<string>();
     const tokens = new Map<string, number>();
     const wrong: string[] = [];
-    const workers = run.actors.map((actor) => {
+    const running = new Map<Actor, number>();
+    const work = (actor: Actor) => {
       const handler = async (key: string, { id, fencingToken }: { id: string; fencingToken: unknown }) => {
         if ((keyOf.get(id) ?? key) !== key) wrong.push(`${id} has the data of another job`);
         if (tokens.get(id) === Number(fencingToken)) wrong.push(`${id} has had a token twice`);
         keyOf.set(id, key);
         tokens.set(id, Number(fencingToken));
         started.add(id);
+        running.set(actor, (running.get(actor) ?? 0) + 1);
         if (run.draw(true, false)) await run.work(actor);
+        running.set(actor, running.get(actor)! - 1);
         if (run.rng.below(5) === 0) throw new Error("failed");
         succeeded.add(id);
       };
@@ -33,7 +36,17 @@ export const WORKLOADS: Workloads = {
       });
       worker.on(() => {});
       return worker;
-    });
+    };
+    const workers = run.actors.map(work);
+    let killedAttempts = 0;
+    const killOne = async ({ sleep }: Actor): Promise<void> => {
+      const victim = run.spawn();
+      work(victim);
+      await sleep(run.rng.below(2000));
+      for (let ms = 0; ms < 2000 && !running.get(victim); ms += 5) await sleep(5);
+      killedAttempts += running.get(victim) ?? 0;
+      run.kill(victim);
+    };
     const untouched = new Set<string>();
     let count = 0;
     const step = async (actor: Actor): Promise<void> => {
@@ -67,12 +80,14 @@ export const WORKLOADS: Workloads = {
         step(actor).catch((error) => (error.name === "JobError" ? undefined : Promise.reject(error))),
       ),
       run.repeat(checkKeys, [run.observer]),
+      run.repeat(killOne, [run.observer]),
       run.healed,
     ]);
     await open(run.observer).drained();
     await Promise.all(workers.map((worker) => worker.stop()));
     expect(wrong).toEqual([]);
     expect(succeeded.size).toBeGreaterThan(5);
+    expect(killedAttempts).toBeGreaterThan(0);
     expect(
       [...untouched].filter((id) => started.has(id)),
       "started although cancelled",
