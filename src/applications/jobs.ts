@@ -76,13 +76,15 @@ export class QueueJobs {
     const stored = await new KeyRecords(client, queue).read(key, false, deadline);
     const acl = await copyableAcl(client, jobPaths(queue, job.id).path, deadline);
     if (stored === undefined || acl === undefined) throw refusal(job.id, "rescheduled", "finished");
+    const dueMs = delayMs > 0 ? Math.ceil(Date.now() + delayMs) : undefined;
     const replacement = {
       key,
       keepMs: stored.record.keepMs,
       data: job.data,
       acl,
       priority: Number(job.id.split("-")[1]),
-      items: jobStore(client, queue, delayMs > 0 ? Math.ceil(Date.now() + delayMs) : undefined),
+      items: jobStore(client, queue, dueMs),
+      dueMs,
       replaces: job.id,
       onGone: () => refusal(job.id, "rescheduled", "finished"),
     };

@@ -1,7 +1,6 @@
 import {
   type ACL,
   type Client,
-  type Data,
   DeadlineError,
   MisuseError,
   op,
@@ -13,23 +12,25 @@ import { childOf } from "../../protocol/path.ts";
 import { Deadline } from "../shared/deadline.ts";
 import { type ErrorSink, report } from "../shared/report.ts";
 import { retryWrite, sendWrite } from "../shared/writes.ts";
-import { ensurePersistent, readStat } from "../shared/znode-calls.ts";
+import { ensurePersistent, readIfExists, readStat } from "../shared/znode-calls.ts";
 import type { DeadLetters } from "./dead-letters.ts";
 import type { ItemStore } from "./item-store.ts";
 import { JobError } from "./job-error.ts";
-import { isRunning, type QueuedZnodes, readQueued, removeJob } from "./job-removal.ts";
+import { isRunning, jobPaths, type QueuedZnodes, readQueued, removeJob } from "./job-removal.ts";
 import { KeyRecords, type StoredKey } from "./key-records.ts";
 import { SWEEP_INTERVAL_MS, sweepKeys } from "./key-sweep.ts";
-import { keyRecordText } from "./worker-layout.ts";
+import { DELAYED_NAME, keyRecordText } from "./worker-layout.ts";
 
 /** A job to add unless its key is known. */
 export interface KeyedJob {
   readonly key: string;
   readonly keepMs: number;
-  readonly data: Data;
+  readonly data: string | Uint8Array;
   readonly priority: number;
   /** The entries, or the delayed jobs. */
   readonly items: ItemStore<Uint8Array>;
+  /** When the job is due, if it has a delay. */
+  readonly dueMs: number | undefined;
   readonly acl?: readonly ACL[] | undefined;
   /** The id of the key's job, if the new one is to take its place. */
   readonly replaces?: string | undefined;
@@ -42,6 +43,8 @@ type Plan = { readonly id: string } | { readonly removed: QueuedZnodes | undefin
 
 /** Producers sweep only if no worker has done so for this long, because the sweep delays a put. */
 const NEGLECT_MS = 2 * SWEEP_INTERVAL_MS;
+/** How far a repetition's due time may be off, because clocks differ and a put takes time. */
+const DUE_MARGIN_MS = 10_000;
 
 /**
  * Adds the jobs that have a key. One txn creates the job and the key's record, so the servers decide which put is the
@@ -122,11 +125,12 @@ export class JobKeys {
 
   /** @throws JobError if the key's job was cancelled, or cannot be replaced */
   async #plan(
-    { replaces, onGone }: KeyedJob,
+    job: KeyedJob,
     stored: StoredKey | undefined,
     mayBeApplied: boolean,
     deadline: Deadline,
   ): Promise<Plan> {
+    const { replaces, onGone } = job;
     const read = (id: string) => readQueued(this.#client, this.#queue, id, deadline);
     const lineage = stored && (await this.#records.lineageOf(stored.record, deadline));
     const replaced = replaces === undefined ? undefined : await read(replaces);
@@ -156,7 +160,24 @@ export class JobKeys {
     // After a lost reply, the job is this call's own, or was cancelled while this call was in progress.
     if (lineage.isCancelled && !mayBeApplied && (await read(lineage.lastId)) === undefined)
       throw new JobError("JOB_CANCELLED", lineage.lastId);
+    if (replaces !== undefined && !mayBeApplied && (await this.#differs(job, lineage.lastId, deadline)))
+      throw new JobError("JOB_REPLACED", lineage.lastId);
     return { id: stored.record.id };
+  }
+
+  /** Whether the job with this id is in the queue, and cannot have been added by an earlier call for `job`. */
+  async #differs({ data, priority, dueMs }: KeyedJob, id: string, deadline: Deadline): Promise<boolean> {
+    const stored = await readIfExists(this.#client, jobPaths(this.#queue, id).path, deadline);
+    if (stored === undefined) return false;
+    const { ctime } = stored.stat;
+    // A repetition has the same due time, or the same delay and so a due time that is later by the job's age.
+    const laterMs = (dueMs ?? Date.now()) - Number(DELAYED_NAME.exec(id)?.[2] ?? ctime);
+    return (
+      Buffer.compare(Buffer.from(data), stored.data ?? new Uint8Array(0)) !== 0 ||
+      priority !== Number(id.split("-")[1]) ||
+      laterMs < -DUE_MARGIN_MS ||
+      laterMs > Date.now() - ctime + DUE_MARGIN_MS
+    );
   }
 
   /** The put waits, because a program may close its client right afterwards. Its deadline ends only that wait. */

@@ -64,6 +64,39 @@ scenario("reschedulings that race replace a waiting job once", async (a, b) => {
   expect([new Set(ids).size, await valuesOf(a)]).toEqual([1, ["10:00"]]);
 });
 
+for (const [change, job, options] of [
+  ["data", "11:00", LATER],
+  ["priority", "10:00", { ...LATER, priority: 1 }],
+  ["later time", "10:00", { ...KEY, delayMs: 3_900_000 }],
+  ["earlier time", "10:00", KEY],
+] as const)
+  scenario(`a rescheduling with an outdated id and its own ${change} rejects`, async (a) => {
+    const replaces = await open(a).put("9:00", LATER);
+    const id = await open(a).put("10:00", { ...LATER, replaces });
+    await a.sleep(60_000);
+    await expect(open(a).put(job, { ...options, replaces })).rejects.toMatchObject({
+      code: "JOB_REPLACED",
+      id,
+    });
+    // A repetition has either the same delay or the same due time.
+    for (const delayMs of [3_600_000, 3_540_000])
+      expect(await open(a).put("10:00", { ...KEY, delayMs, replaces })).toBe(id);
+    expect(await valuesOf(a)).toEqual(["10:00"]);
+  });
+
+scenario("a rescheduling whose reply is lost resolves, although its job was replaced", async (a, b) => {
+  const replaces = await open(a).put("9:00", LATER);
+  a.route.onRequest = (frame) => {
+    if (!frame.includes("10:00")) return undefined;
+    a.route.offlineUntilMs = a.nowMs + 2000;
+    return "loseReply";
+  };
+  const put = open(a).put("10:00", { ...LATER, replaces });
+  await b.sleep(1000);
+  const id = await open(b).put("11:00", { ...LATER, replaces: (await open(b).find(KEY))!.id });
+  expect([await put, await valuesOf(b)]).toEqual([id, ["11:00"]]);
+});
+
 scenario("a job that is running, dead or another key's is not replaced", async (a, b) => {
   const replaces = await open(a).put(1, KEY);
   for (const options of [{ key: "other", replaces }, { replaces }])
