@@ -91,6 +91,7 @@ export function compile(json: unknown): Compiled {
     retrievalURI: BASE,
     regExp: cachedRegExps(),
   });
+  const links = new Map<Schema, Link>();
   // A target may lie below an unknown keyword, and add further references.
   for (const { from, target, field } of references) {
     const found = validator.resolve(target, from);
@@ -100,10 +101,29 @@ export function compile(json: unknown): Compiled {
         field,
       );
     visit(found, field);
+    if (field.at(-1) === "$ref") links.set(from, { to: found, field });
   }
-  // This overflows the stack if the root refers only to itself.
+  checkCycles(links);
+  // This overflows the stack if the root refers to itself through a keyword such as allOf.
   validator.is(null);
   return { schema, validator };
+}
+
+interface Link {
+  readonly to: Schema;
+  readonly field: readonly string[];
+}
+
+/** A value that reached a cycle of references would overflow the stack, and be blamed for it. */
+function checkCycles(links: ReadonlyMap<Schema, Link>): void {
+  const reachedFrom = new Map<Link, Link>();
+  for (const first of links.values()) {
+    let link: Link | undefined = first;
+    for (; link !== undefined && !reachedFrom.has(link); link = links.get(link.to))
+      reachedFrom.set(link, first);
+    if (link !== undefined && reachedFrom.get(link) === first)
+      throw new UnusableSchema(`${pointerOf(link.field)} leads only back to itself`, link.field);
+  }
 }
 
 function draftOf(json: unknown, at: readonly string[] = []): SchemaDraft {

@@ -73,7 +73,12 @@ test.each<[unknown, string]>([
   ],
   [{ $ref: "#/own/a", own: { a: { $ref: "https://example.invalid/a" } } }, "Nothing is fetched"],
   [{ $ref: "#/$defs/missing" }, "which is not in this document"],
-  [{ $ref: "#" }, "a $ref leads only back to itself"],
+  [{ $ref: "#" }, "/$ref leads only back to itself"],
+  [{ allOf: [{ $ref: "#" }] }, "a $ref leads only back to itself"],
+  [
+    { ...field({ $ref: "#/$defs/b" }), $defs: { b: { $ref: "#/$defs/c" }, c: { $ref: "#/$defs/b" } } },
+    "/$defs/b/$ref leads only back to itself",
+  ],
   [{ $schema: "http://json-schema.org/draft-03/schema#" }, "/$schema must name draft 4, 6, 7"],
 ])("the schema %j is unusable, even without a value", (schema, reason) => {
   expect(findingOf(schema)).toMatchObject({ kind: "unusable", reason: expect.stringContaining(reason) });
