@@ -17,6 +17,8 @@ export interface SchemaStore {
 const LISTED_SIBLINGS_MIN = 3;
 /** A parent may have this many children, besides two for each wanted path, before a listing costs too much. */
 const UNRELATED_CHILDREN_MAX = 1000;
+/** A longer listing could exceed the 16 MiB that a client accepts in one reply, which would break its connection. */
+const LISTED_CHILDREN_MAX = 40_000;
 
 /** Reads znodes that usually do not exist, without a request for each. The result omits the missing ones. */
 export async function readExisting(
@@ -30,7 +32,8 @@ export async function readExisting(
   }
   const listed = await inParallel(families, async ([parent, siblings]) => {
     if (siblings.length < LISTED_SIBLINGS_MIN) return siblings;
-    const names = await store.names(parent, UNRELATED_CHILDREN_MAX + 2 * siblings.length);
+    const countMax = Math.min(UNRELATED_CHILDREN_MAX + 2 * siblings.length, LISTED_CHILDREN_MAX);
+    const names = await store.names(parent, countMax);
     if (names === undefined) return siblings;
     const existing = new Set(names);
     return siblings.filter((path) => existing.has(nameOf(path)));
