@@ -11,7 +11,10 @@ import { directoryWith, type Files } from "../../support/cli/directories.ts";
 import { framesOf, type RelayedConnection, startRelay } from "../../support/cli/recording-relay.ts";
 import { runMenagerie } from "../../support/cli/run-menagerie.ts";
 import { runShell } from "../../support/cli/run-shell.ts";
+import { commandsOf } from "../../support/clients/backup-commands.ts";
 import { startWithDashboard } from "../../support/dashboard/in-process.ts";
+import { newDisk } from "../../support/data/storage.ts";
+import { startWithAdmin } from "../../support/servers/admin-server.ts";
 import { until } from "../../support/until.ts";
 
 const [GOOD, BETTER, BAD] = ['{"fee":3}', '{"fee":4}', '{"fee":"3"}'];
@@ -85,6 +88,12 @@ const ROUTES: Record<string, (data: string) => Result> = {
   async copy(data) {
     const { path: source } = await zk.create("/source", { data, mode: "persistent-sequential" });
     return run("copy", source, path, "--overwrite");
+  },
+  async "copy --to-server"(data) {
+    await using other = await startWithDashboard();
+    await (await other.client()).createAll(path, { data });
+    const servers = ["--server", other.address, "--to-server", server.address];
+    return await run("copy", path, "--overwrite", ...servers);
   },
   "the shell's set": (data) => shell("set", path, data),
   "the shell's set -b": (data) => shell("set", "-b", path, btoa(data)),
@@ -213,6 +222,19 @@ test("undo, move and the HTTP API do not check", async () => {
   expect(await stored()).toBe(BAD);
   await expectOk(run("move", path, `${root}/away`));
   await expectOk(run("move", `${root}/away`, path));
+});
+
+test("a restore of a backup does not check", async () => {
+  const disk = newDisk();
+  const { server: restored, client } = await startWithAdmin({}, { disk });
+  const backups = commandsOf(disk, `127.0.0.1:${restored.adminPort}`);
+  const before = await client();
+  await before.createAll(path, { data: BAD });
+  await before.create(schemaPath, { data: SCHEMA });
+  expect(await backups("backup")).toMatch(/^exit 0/);
+  await before.set(path, GOOD);
+  expect(await backups("restore", { yes: true })).toMatch(/^exit 0/);
+  expect(Buffer.from((await (await client()).get(path)).data!).toString()).toBe(BAD);
 });
 
 test("a schema that changes during a write may or may not apply to it, but applies to the next", async () => {
