@@ -30,7 +30,7 @@ function CopyOrMove({ path, znode: { stat }, verb, onClose }: ZnodeDialogProps &
   const destination = useSignal(isMove ? path : `${path}-copy`);
   const step = useSignal<"choose" | "previewed" | "writing" | "done">("choose");
   const isRunning = useSignal(false);
-  const progress = useSignal<(CopyProgress & { schemas?: readonly string[] }) | undefined>(undefined);
+  const progress = useSignal<CopyProgress | undefined>(undefined);
   const otherAcl = useOtherAcl();
   const widensAcls = useSignal(false);
   const reset = (): void => {

@@ -153,6 +153,7 @@ export const apps: CommandDefinition = defineCommand<AppsFlags>({
   group: "monitor",
   summary: "list queues, partition groups, scheduled jobs and services, problems first",
   details:
+    "It also checks each znode that has a PATH.schema.json against that JSON Schema. " +
     "An age such as 26h applies to all applications, and /jobs/report=26h to those at and below that path. The --warn " +
     "flags may be repeated. A path that matches no application is a warning, and warnings change no exit code. " +
     "Exit codes: 0 no problems, 1 a problem, 3 no problem was found, but the search was cut short, denied or failed.",
