@@ -72,7 +72,8 @@ const CASES: Record<string, Case> = {
   async "put that replaces a job"(direct, faulty) {
     const replaces = await direct.put(1, { ...KEY, delayMs: 900_000 });
     const id = await faulty((queue) => queue.put(2, { ...KEY, replaces }));
-    expect([await direct.put(3, { ...KEY, replaces }), await idsOfJobs(direct)]).toEqual([id, [id]]);
+    await expect(direct.put(3, { ...KEY, replaces })).rejects.toMatchObject({ code: "JOB_REPLACED", id });
+    expect([await direct.put(2, { ...KEY, replaces }), await idsOfJobs(direct)]).toEqual([id, [id]]);
   },
   async "cancel of a job with a key"(direct, faulty) {
     const id = await direct.put(1, KEY);
@@ -110,9 +111,9 @@ const CASES: Record<string, Case> = {
     await faulty((queue) => queue.resume());
     expect(await pauseOf(zk, direct)).toBe("");
   },
-  async "resume of a pause that a quota had no room for"(direct, faulty, zk) {
+  async "resume of a pause without a name"(direct, faulty, zk) {
     await zk.ensurePath(`${direct.path}/taken`);
-    await zk.set(`${direct.path}/taken`, null);
+    await zk.set(`${direct.path}/taken`, '{"pausedBy":"?","pausedAtMs":0}');
     await faulty((queue) => queue.resume());
     expect(await zk.get(`${direct.path}/taken`)).toMatchObject({ data: { length: 0 }, stat: { version: 2 } });
   },
