@@ -66,6 +66,7 @@ export const DRILLS: readonly Drill[] = [
   {
     name: "wrong-datadir-leader-first",
     summary: "The same, but the leader is corrected first.",
+    isIdle: true,
     product: "apache-3.9",
     run: (op) => correctWrongDataDir(op, "leader first"),
   },
