@@ -165,9 +165,14 @@ export class ServerView implements AdminView {
 
   async directorySizes(): Promise<DirectorySizes> {
     const { ports, storage } = this.#context;
+    const { snapDir, logDir } = storage.directory;
+    const bytesOf = (directory: string): Promise<number> =>
+      directoryBytes(diskFor(ports, "listings"), directory);
+    const data = bytesOf(snapDir);
+    // Two listings of one directory could differ, because the server writes to it meanwhile.
     const [dataDirBytes, dataLogDirBytes] = await Promise.all([
-      directoryBytes(diskFor(ports, "listings"), storage.directory.snapDir),
-      directoryBytes(diskFor(ports, "listings"), storage.directory.logDir),
+      data,
+      logDir === snapDir ? data : bytesOf(logDir),
     ]);
     return { dataDirBytes, dataLogDirBytes };
   }
