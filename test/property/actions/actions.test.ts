@@ -48,7 +48,8 @@ beforeAll(async () => {
   });
   const admin = await connect(server.address, { auth: [{ scheme: "digest", auth: "super:s3cr3t" }] });
   clients = { admin, actor: await connect(server.address), other: await connect(server.address) };
-  await admin.setAcl("/", parseAcl("digest:root:hash:cdrwa,world:anyone:cdr"));
+  // The actor has all history only while it could make itself an administrator.
+  await admin.setAcl("/", parseAcl("digest:root:hash:cdrwa,world:anyone:cdra"));
   // A feed keeps the session of history queries open, whose txns would otherwise fall into a dry run.
   for (const client of [admin, clients.actor])
     await client.changes("/zookeeper/config", { from: "state" }).next();
@@ -169,13 +170,15 @@ const PROPERTIES: Record<string, (run: ActionRun) => Promise<void>> = {
     const move = (dryRun: boolean) =>
       moveSubtree(run.client(!dryRun), run.root, `${run.root}-new`, { ...options, dryRun });
     await run.govern();
+    // An ephemeral znode stays where it is, so the move takes nothing out of its rule.
+    const isRuled = rule !== undefined && run.model.get(run.pick(rule.target))?.mode !== "ephemeral";
     await expectNoTxn(() => move(true));
     const result = await settled(move(false));
     const left = await run.read();
     const moved = await run.read(`${run.top}-new`);
     for (const [path, { data }] of run.model)
       expect((left.get(path) ?? moved.get(path))?.data, path).toBe(data);
-    if (/^(read|write)=/.test(rule?.effect ?? ""))
+    if (isRuled && /^(read|write)=/.test(rule.effect))
       return expect([result, moved.size]).toEqual([expect.any(Error), 0]);
     if (result instanceof Error) {
       const isDeleting = result instanceof IncompleteError && result.path === run.root;

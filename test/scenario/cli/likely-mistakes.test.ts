@@ -63,12 +63,12 @@ test.each([
   expect(await world.zk.exists(root)).toMatchObject({ aversion: 0, numChildren: 0 });
 });
 
-test.each([`acl set ROOT digest:bob:${"A".repeat(27)}=:r,world:anyone:r`, "find ROOT --larger-than 5 --smaller-than 7"])(
-  "%s gets no warning",
-  async (line) => {
-    expect(await menagerie(line.replace("ROOT", await world.plant()))).toMatchObject({ code: 0, err: "" });
-  },
-);
+test.each([
+  `acl set ROOT digest:bob:${"A".repeat(27)}=:r,world:anyone:r`,
+  "find ROOT --larger-than 5 --smaller-than 7",
+])("%s gets no warning", async (line) => {
+  expect(await menagerie(line.replace("ROOT", await world.plant()))).toMatchObject({ code: 0, err: "" });
+});
 
 test("create refuses redirected input only if it has no data", async () => {
   const root = await world.plant();

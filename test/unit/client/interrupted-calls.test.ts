@@ -119,5 +119,6 @@ scenario("the total of deleteAll grows with znodes that appear after its check",
     batchSize: 1,
     onProgress: (done, total) => progress.push(`${done}/${total}`),
   });
-  expect(progress).toEqual(["1/3", "2/3", "3/3", "4/4"]);
+  // The new znode keeps the root from being deleted, so a second round finds it.
+  expect(progress).toEqual(["1/3", "2/3", "3/4", "4/4"]);
 });

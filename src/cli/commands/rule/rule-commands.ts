@@ -187,7 +187,10 @@ export function list(invocation: RuleInvocation): Promise<number> {
 
 function detailsOf({ id, comment, problem, clients, effect, reportOnly }: RuleStatus): string[] {
   const lines: string[] = [];
-  if (problem !== undefined) lines.push(`Rule ${id} has no effect, because ${problem}. Remove it, unless it is meant for a later release.`);
+  if (problem !== undefined)
+    lines.push(
+      `Rule ${id} has no effect, because ${problem}. Remove it, unless it is meant for a later release.`,
+    );
   if (comment !== undefined) lines.push(`Rule ${id}: ${comment}`);
   if (clients.length > 0) {
     const rows = clients

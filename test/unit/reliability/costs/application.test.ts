@@ -39,5 +39,5 @@ test("a version runs the features for which it has all recipes and methods", () 
 
   expect(omitted(recipes)).toEqual([]);
   expect(omitted({ ...recipes, MultiLease: undefined })).toEqual(["leases"]);
-  expect(omitted({ ...recipes, WorkerQueue: class {} })).toEqual(["keyed jobs"]);
+  expect(omitted({ ...recipes, WorkerQueue: class {} })).toEqual(["keyed jobs", "rescheduled jobs"]);
 });
