@@ -1,3 +1,4 @@
+import { shellWord } from "../../base/text.ts";
 import type { FlagDefinition } from "./definition.ts";
 import { nonEmpty, repeated } from "./values.ts";
 
@@ -103,3 +104,26 @@ export const DRY_RUN_FLAG: FlagDefinition = {
 
 /** How the flags that take a point in time describe it. */
 export const POINT_IN_TIME = 'a zxid or a time, such as 0x1a, 04:00, 2030-01-31T04:00:00Z or "10m ago"';
+
+/** The connection flags as text for a shell, one string for each. A password is replaced by a placeholder. */
+export function repeatedFlags(flags: ConnectionFlags): string[] {
+  return flagTexts({
+    server: flags.server,
+    tls: flags.tls,
+    ca: flags.ca,
+    cert: flags.cert,
+    key: flags.key,
+    "client-configuration": flags.clientConfiguration,
+    auth: flags.auth?.map(() => "USER:PASSWORD"),
+    "auth-file": flags.authFile,
+  });
+}
+
+/** Writes the flags that have a value, as in `--name VALUE`. */
+export function flagTexts(
+  values: Readonly<Record<string, boolean | string | readonly string[] | undefined>>,
+): string[] {
+  return Object.entries(values).flatMap(([name, given]) =>
+    [given || []].flat().map((value) => (value === true ? `--${name}` : `--${name} ${shellWord(value)}`)),
+  );
+}

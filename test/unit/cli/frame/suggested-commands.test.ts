@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { withRepeatedFlags } from "../../../../src/cli/frame/command-hint.ts";
+import { withRepeatedFlags } from "../../../../src/cli/frame/suggested-commands.ts";
 
 const FLAGS = { server: "zk1:2281", ca: "my ca.pem", auth: ["ann:s3cr3t"] };
 const ALL = "--server zk1:2281 --ca 'my ca.pem' --auth USER:PASSWORD";
