@@ -415,7 +415,7 @@ const OTHERS: Record<string, string> = {
     member member:list member:add member:promote member:remove member:replace init-admin certs
     certs:init certs:server certs:client certs:renew certs:revoke certs:list passwd rule rule:add
     rule:replace rule:list rule:enforce rule:remove rule:suggest log snapshot recover purge initialize
-    toolkit completion version`,
+    toolkit completion version apps:jobs apps:find apps:cancel apps:reschedule`,
   shell: `addWatch addauth close config connect create delete deleteall delquota exit get getAcl
     getAllChildrenNumber getEphemerals history listquota ls printwatches quit reconfig redo
     removewatches set setAcl setquota stat sync version whoami ls2 rmr diff du export find help redact
@@ -425,7 +425,8 @@ const OTHERS: Record<string, string> = {
     repair pause changes stats read znode count quota history deleted versions childRows past create set
     setAcl setQuota transferLeadership importInspect importSurroundings importTrial importBegin
     importMark children applications search usage export childRange restoreChoices restorePlan
-    aclWarning setAclOfSubtree delete`,
+    aclWarning setAclOfSubtree delete
+    job jobs cancelJob rescheduleJob`,
   http: `get:/v1/znodes get:/v1/znodes/{path} put:/v1/znodes/{path} post:/v1/znodes/{path}
     delete:/v1/znodes/{path} post:/v1/multi post:/v1/leases get:/v1/leases/{lease}
     put:/v1/leases/{lease} delete:/v1/leases/{lease} get:/v1/watch get:/v1/history/{ask}

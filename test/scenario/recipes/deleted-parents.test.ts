@@ -207,7 +207,7 @@ const NOT_WAITING = [
   "AtomicLong",
   "Counter",
   "Hold",
-  "LostError",
+  "JobError", "LostError",
   "CronCoordinator",
   "MissedRunError",
   "PartitionError",

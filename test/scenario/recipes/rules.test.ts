@@ -219,6 +219,7 @@ const CASES: Readonly<Record<string, Case>> = {
 it("the table has every recipe", () => {
   const results = [
     "Hold",
+    "JobError",
     "LostError",
     "MissedRunError",
     "MultiHold",
