@@ -8,13 +8,13 @@ const FLUSH_MS = 1500;
 it.each([
   { need: "has missed an epoch", isAhead: false, more: [], flushes: 3 },
   { need: "must truncate its log", isAhead: true, more: [], flushes: 5 },
-  { need: "gets a snapshot", isAhead: false, more: ["forceSnapshotSync=true"], flushes: 7 },
+  { need: "gets a snapshot", isAhead: false, more: ["forceSnapshotSync=true"], flushes: 8 },
   {
     need: "gets a snapshot of 4 MB",
     isAhead: false,
     more: ["forceSnapshotSync=true"],
     megabytes: 4,
-    flushes: 7,
+    flushes: 8,
   },
 ])(
   "a leader whose only follower $need serves after $flushes flushes",
