@@ -45,18 +45,18 @@ describe("an ensemble in its rarer modes", { timeout: 120_000 }, () => {
   });
 
   it("mode congested has slow loads, abandoned handshakes, frozen clients and stalled threads", async () => {
-    const seen = new Set<string>();
-    for (const seed of [2, 4, 5, 7]) {
-      const { modeCounts } = await expectNoViolation({ seed, mode: "congested", faultsMs: 10_000 });
-      for (const what of modeCounts.keys()) seen.add(what);
-    }
-    for (const what of [
+    const unseen = new Set([
       "caches loaded",
       "handshakes abandoned with requests",
       "clients frozen",
       "stalls of an I/O thread",
-    ])
-      expect(seen).toContain(what);
+    ]);
+    // Any change of the servers shifts the faults of a seed, so the seeds go on until all of these have occurred.
+    for (let seed = 1; seed <= 30 && (seed <= 4 || unseen.size > 0); seed++) {
+      const { modeCounts } = await expectNoViolation({ seed, mode: "congested", faultsMs: 10_000 });
+      for (const what of modeCounts.keys()) unseen.delete(what);
+    }
+    expect([...unseen]).toEqual([]);
   });
 
   it("the delays of a thread's channel are no stall once the faults have ended", async () => {

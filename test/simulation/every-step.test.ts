@@ -35,7 +35,7 @@ describe("a fault after each step", { timeout: 300_000 }, () => {
       tick.call(this, null);
     });
     const scene = THREE_VOTERS.find((each) => sceneName(each) === "3/election/equal")!;
-    const { failures } = await runScene(scene, { seed: 1 }, { only: /block\/2\/late/, every: 4 });
+    const { failures } = await runScene(scene, { seed: 1 }, { only: /block\/2\/late/, every: 1 });
     expect(failures.join()).toContain("has acknowledged no write");
   });
 
