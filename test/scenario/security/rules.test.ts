@@ -52,9 +52,10 @@ test("a suggested rule is tried, enforced on every member, kept through a restar
   await (await clientOf(addresses[2]!, "kafka")).create("/kafka");
   const proposal = await rule("suggest");
   expect(proposal).toMatchObject({ err: "", out: expect.stringContaining("write=digest:kafka:") });
-  const suggested = /^menagerie rule (add --report-only subtree \/kafka write=digest:kafka:\S+) --server \S+/m.exec(
-    proposal.out,
-  )![1]!;
+  const suggested =
+    /^menagerie rule (add --report-only subtree \/kafka write=digest:kafka:\S+) --server \S+/m.exec(
+      proposal.out,
+    )![1]!;
   expect(await rule(suggested)).toMatchObject({
     code: 0,
     err: "",

@@ -146,13 +146,14 @@ export function typedRecipesSuite(world: SuiteWorld): void {
       const worker = queue.work(() => new Promise<void>(started.take), { concurrency: 2 });
       (await started.count(2))[0]!();
       await started.count(3);
-      expect((await zk.children(`${path}/taken`)).children).toHaveLength(2);
+      // On Apache's servers, a worker also keeps its marker there.
+      const locks = async () =>
+        (await zk.children(`${path}/taken`)).children.filter((name) => name.startsWith("entry-"));
+      expect(await locks()).toHaveLength(2);
       const stopped = worker.stop();
       for (const finish of started.all) finish();
       await stopped;
-      expect([started.all.length, await queue.size(), (await zk.children(`${path}/taken`)).children]).toEqual(
-        [3, 2, []],
-      );
+      expect([started.all.length, await queue.size(), await locks()]).toEqual([3, 2, []]);
     });
 
     it("aborts the running jobs when stopping takes too long", async () => {
