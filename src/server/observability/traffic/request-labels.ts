@@ -3,15 +3,16 @@ import { Buffer } from "node:buffer";
 import { type AuthId, identityNameOf } from "../../../core/auth/auth-scheme.ts";
 import type { Request } from "../../../core/pipeline/connections/connection.ts";
 import { firstPathOf } from "../../../core/pipeline/fairness/request-paths.ts";
+import { parseScanPath } from "../../../protocol/children-scan.ts";
 
 const CHARS_MAX = 256;
 const IDENTITIES_MAX = 4;
 
-/** The request's path, cut after `depthMax` levels. Undefined if it has none. */
+/** The request's path, cut after `depthMax` levels. For a scan it is the parent's. Undefined if it has none. */
 export function pathLabel(request: Request, depthMax: number): string | undefined {
   const path = firstPathOf(request);
   if (path === undefined || !path.startsWith("/")) return undefined;
-  const short = shortened(path);
+  const short = shortened(parseScanPath(path)?.path ?? path);
   let end = 0;
   for (let depth = 0; depth < depthMax && end >= 0; depth++) end = short.indexOf("/", end + 1);
   return end < 0 ? short : short.slice(0, end);

@@ -11,6 +11,7 @@ import type { Config } from "../../../config/config.ts";
 import type { AccessSource } from "../../../core/access/read-policy.ts";
 import type { UsageObserver } from "../../../core/pipeline/accounting/usage-observer.ts";
 import type { Connection, Request } from "../../../core/pipeline/connections/connection.ts";
+import { firstPathOf } from "../../../core/pipeline/fairness/request-paths.ts";
 import { OpCode, opName } from "../../../protocol/opcode.ts";
 import { RULES_REPORT_PATH, WRITERS_REPORT_PATH } from "../../../protocol/rules.ts";
 import type { ServicePorts } from "../../host-ports.ts";
@@ -114,7 +115,7 @@ export class TrafficMeter implements UsageObserver {
     slot.sessions.add(`${session} ${identity}`, { session, address, port, identity }, usage);
     const path = pathLabel(request, this.#pathOptions.depthMax);
     if (path === undefined) return;
-    slot.paths.add(path, undefined, usage);
+    if (!isOwnQuery(request, connection)) slot.paths.add(path, undefined, usage);
     if (identity !== "") this.#recordAccess(identity, request, slot);
   }
 
@@ -217,6 +218,14 @@ function isProbe(request: Request, { clientName }: Connection): boolean {
   const { type } = request.operation;
   if (type === OpCode.getChildren || type === OpCode.getChildren2) return pathLabel(request, 1) === "/";
   return type === OpCode.exists || type === OpCode.getACL || type === OpCode.ping || readsRules(request);
+}
+
+/**
+ * Open pages keep scanning the tree, with paths that no znode can have. A scan can be costly, so it still counts for its
+ * client and session, but not for a path.
+ */
+function isOwnQuery(request: Request, { clientName }: Connection): boolean {
+  return clientName === DASHBOARD_CLIENT_NAME && firstPathOf(request)?.includes("/./") === true;
 }
 
 function readsRules(request: Request): boolean {

@@ -257,6 +257,16 @@ it.each([
   expect(meter.top(1).total.requests).toEqual(2 - probes);
 });
 
+it.each([
+  [DASHBOARD_CLIENT_NAME, []],
+  ["other", ["/app"]],
+])("a scan by %s counts as a request, and for the paths %j", (clientName, paths) => {
+  const { meter } = loneMeter();
+  meter.served(read("/app/./scan/0,0,0", OpCode.getData), client({ clientName }), 1, 1, 0);
+  const top = meter.top(1);
+  expect([top.total.requests, top.paths.map(({ path }) => path)]).toEqual([1, paths]);
+});
+
 it("counts a failure of the dashboard, unless it is its request for the rules", () => {
   const { meter } = loneMeter();
   for (const path of ["/zookeeper/config/rules/report", "/secret"])
