@@ -1,15 +1,15 @@
-import { type Signal, useSignal, useSignalEffect } from "@preact/signals";
+import { type Signal, signal, useSignal, useSignalEffect } from "@preact/signals";
 import type { ZnodeChange } from "../../src/dashboard/shared/api.ts";
 import { Choice, CopyButton, Filter } from "../components/controls.tsx";
 import { Badge, Card, Page, Table, type Tone } from "../components/layout.tsx";
 import { Path, PathLink, SessionLink, Text } from "../components/links.tsx";
 import { Empty, Loaded, Notice } from "../components/states.tsx";
-import { call } from "../state/api.ts";
+import { call, token } from "../state/api.ts";
 import { route } from "../state/route.ts";
 import { remember, remembered } from "../state/storage.ts";
 import { useAddresses } from "../state/use-addresses.ts";
 import { usePoll } from "../state/use-poll.ts";
-import { about } from "../state/visitor.ts";
+import { about, pageKey } from "../state/visitor.ts";
 import { changeValueText } from "../values/change-value.ts";
 import { count, DASH, plural, timeOfDay } from "../values/format.ts";
 import { isAtOrBelow, matchesPath } from "../values/path-filter.ts";
@@ -17,6 +17,7 @@ import { visible } from "../values/visible.ts";
 
 const KEPT_MAX = 5000;
 const SHOWN_MAX = 200;
+const COLLECTIONS_MAX = 10;
 const KINDS: Record<ZnodeChange["kind"], readonly [label: string, tone: Tone]> = {
   created: ["Created", "good"],
   dataChanged: ["Changed", "info"],
@@ -37,6 +38,34 @@ interface Feed {
 
 /** Where the page's last feed ended. A new sign-in starts a new feed, which must still report what it has missed. */
 let lastCursor: number | undefined;
+
+/** What a page has collected. It outlasts a visit to another page, after which the feed continues at its cursor. */
+interface Collection {
+  feed: Feed;
+  readonly paused: Signal<Feed | undefined>;
+  /** The servers forget the name of a session that has ended. */
+  addresses: Readonly<Record<string, string>>;
+}
+
+/** By the session that the page is about, the most recently used last. They all belong to one sign-in. */
+const collections = new Map<string, Collection>();
+let collector = "";
+
+function collectionOf(session: string): Collection {
+  const visitor = `${pageKey.value} ${token.value}`;
+  // Only the previous user may have been allowed to read those changes.
+  if (visitor !== collector) collections.clear();
+  collector = visitor;
+  const collection = collections.get(session) ?? {
+    feed: { entries: [], total: 0 },
+    paused: signal<Feed | undefined>(undefined),
+    addresses: {},
+  };
+  collections.delete(session);
+  collections.set(session, collection);
+  if (collections.size > COLLECTIONS_MAX) collections.delete(collections.keys().next().value!);
+  return collection;
+}
 
 /**
  * Adds new changes to a feed. Entries that match the filter are kept longer, so that a busy tree does not push them out.
@@ -79,16 +108,21 @@ function LiveFeed({ session }: { session: string }) {
   const path = useKeptFilter(`live.path.${session}`, "");
   const client = useKeptFilter(`live.client.${session}`, session);
   const kind = useKeptFilter(`live.kind.${session}`, "All");
-  const paused = useSignal<Feed | undefined>(undefined);
+  const collection = collectionOf(session);
+  const { paused } = collection;
   const muted = useSignal<readonly string[]>(JSON.parse(remembered("sessionStorage", "muted") ?? "[]"));
   const setMuted = (paths: readonly string[]): void => {
     muted.value = paths;
     remember("sessionStorage", "muted", JSON.stringify(paths));
   };
   const knowsClients = about.value?.isEmbedded === true;
-  const polled = usePoll<Feed>((feed) => extended(feed ?? { entries: [], total: 0 }, matches), 500);
-  const entries = (paused.value ?? polled.value)?.entries ?? [];
-  const addresses = useAddresses(entries.map(({ session }) => session));
+  const polled = usePoll<Feed>((feed) => extended(feed ?? collection.feed, matches), 500);
+  collection.feed = polled.value ?? collection.feed;
+  const { entries } = paused.value ?? collection.feed;
+  const sessions = new Set(entries.map(({ session }) => session));
+  const labels = Object.entries({ ...collection.addresses, ...useAddresses([...sessions]) });
+  const addresses = Object.fromEntries(labels.filter(([id]) => sessions.has(id)));
+  collection.addresses = addresses;
   const matches = (change: ZnodeChange): boolean =>
     !muted.value.some((each) => isAtOrBelow(change.path, each)) &&
     matchesPath(change.path, path.value) &&
@@ -141,7 +175,7 @@ function LiveFeed({ session }: { session: string }) {
               <p class="hint">Older changes are not shown. To see them, sign in as an administrator.</p>
             )}
             {gapTime && (
-              <Notice tone="warn">{`Changes before ${timeOfDay(gapTime)} may be missing: they arrived too fast, the server restarted, or the page was hidden.`}</Notice>
+              <Notice tone="warn">{`Changes before ${timeOfDay(gapTime)} may be missing: they arrived too fast, the server restarted, or this page was not shown.`}</Notice>
             )}
             <Card
               title="Changes"
