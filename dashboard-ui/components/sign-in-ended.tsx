@@ -8,7 +8,10 @@ export function SignInEnded({ children }: { children?: ComponentChildren }) {
   return (
     <div class="notice warn with-actions" role="status">
       <Icon name="warn" />
-      <span>Your sign-in has ended, as it does when the server restarts. What you have typed is kept.</span>
+      <span>
+        Your sign-in has ended, as it does when it expires, the password changes or the server restarts. What
+        you have typed is kept.
+      </span>
       <div class="actions">
         <button type="button" onClick={() => (isSigningIn.value = true)}>
           Sign in again

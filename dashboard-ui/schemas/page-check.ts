@@ -1,7 +1,7 @@
 import { checkWrites, type IntendedWrite, SchemaError } from "../../src/actions/schemas/check-writes.ts";
 import type { SchemaStore, StoredData } from "../../src/actions/schemas/schema-store.ts";
 import { PATHS_MAX } from "../../src/dashboard/shared/api.ts";
-import { call, childrenOf, failureOf } from "../state/api.ts";
+import { CallError, call, childrenOf, failureOf } from "../state/api.ts";
 import { fromBase64 } from "../values/bytes.ts";
 import { validateInWorker } from "./worker-validator.ts";
 
@@ -50,6 +50,10 @@ export async function schemaErrorOf(
 
 /** Refuses writes that violate a `PATH.schema.json`. @param outcome such as "Nothing was saved" */
 export async function requireValid(writes: readonly IntendedWrite[], outcome: string): Promise<void> {
-  const error = await schemaErrorOf(writes);
+  const error = await schemaErrorOf(writes).catch((cause) => {
+    // The check reads first, so it is the first to meet an ended sign-in, and gets the advice for a new visitor.
+    if (failureOf(cause).code !== "AUTHFAILED") throw cause;
+    throw new CallError({ code: "SIGNEDOUT", message: "Sign in to make changes." });
+  });
   if (error !== undefined) throw new Error(`${outcome}. ${error.message}.`);
 }

@@ -1,6 +1,6 @@
 import { ActionError } from "../actions/action-error.ts";
 import { wallMs } from "../base/real-time.ts";
-import type { Client } from "../client/index.ts";
+import type { Client, Identity } from "../client/index.ts";
 import { ignoreCode } from "../protocol/is-code.ts";
 import { isSamePause, type StoredPause, storePause } from "../recipes/queues/queue-pause.ts";
 import { Deadline } from "../recipes/shared/deadline.ts";
@@ -13,6 +13,7 @@ const DEADLINE_MS = 20_000;
 /**
  * Pauses or resumes a worker queue with the queue's own operation.
  * @param unnamed stands for a client that has not logged in
+ * @param isConfirmed whether a login may be named. ZooKeeper gives a digest user's name to any password.
  * @param shown the pause that the user has agreed to end. Any other is kept.
  * @throws ActionError if there is no such queue
  */
@@ -22,13 +23,20 @@ export async function changePause(
     queue,
     action,
     unnamed,
+    isConfirmed = () => true,
     shown,
-  }: { queue: string; action: "pause" | "resume"; unnamed: string; shown?: QueuePause | undefined },
+  }: {
+    queue: string;
+    action: "pause" | "resume";
+    unnamed: string;
+    isConfirmed?: (login: Identity) => boolean;
+    shown?: QueuePause | undefined;
+  },
 ): Promise<PauseChange> {
   await checkQueue(client, queue);
   const pause: StoredPause | undefined =
     action === "pause"
-      ? { pausedBy: (await loginOf(client)) ?? unnamed, pausedAtMs: Math.floor(wallMs()) }
+      ? { pausedBy: (await loginOf(client, isConfirmed)) ?? unnamed, pausedAtMs: Math.floor(wallMs()) }
       : undefined;
   const deadline = new Deadline(`the ${action} of ${queue}`, { deadlineMs: DEADLINE_MS });
   const before = await storePause(client, queue, pause, deadline, shown);
@@ -48,8 +56,11 @@ export async function checkQueue(client: Client, queue: string): Promise<void> {
 }
 
 /** Servers before ZooKeeper 3.7 do not tell. */
-async function loginOf(client: Client): Promise<string | undefined> {
+async function loginOf(
+  client: Client,
+  isConfirmed: (login: Identity) => boolean,
+): Promise<string | undefined> {
   const identities = await client.whoAmI().catch(ignoreCode("UNIMPLEMENTED"));
-  const login = identities?.find(({ scheme }) => scheme !== "ip" && scheme !== "super");
+  const login = identities?.find((id) => id.scheme !== "ip" && id.scheme !== "super" && isConfirmed(id));
   return login && `${login.scheme}:${login.user}`;
 }

@@ -100,13 +100,16 @@ function previewOf({ dataBase64: _, data, ...job }: JobRow): JobRow {
   return { ...job, data: data && data.length > JOB_CHARS_MAX ? `${textStart(data, JOB_CHARS_MAX)}…` : data };
 }
 
-export async function pauseOrResume({ validate, client }: PageCall): Promise<Responses["pause"]> {
+export async function pauseOrResume({ validate, client, operator }: PageCall): Promise<Responses["pause"]> {
   const { path: queue, action, shown } = validate(ARGUMENTS.pause);
   return (await loadPause()).changePause(await client(), {
     queue,
     action,
     shown,
     unnamed: "a user of the dashboard",
+    // A session may also have the certificate of a standalone dashboard, which is not its visitor's.
+    isConfirmed: ({ scheme, user }) =>
+      operator?.isVerified === true && (scheme === "sasl" || user === operator.user),
   });
 }
 

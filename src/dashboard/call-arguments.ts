@@ -59,6 +59,7 @@ export const ARGUMENTS = {
     user: string.default(""),
     password: string.secret().default(""),
     path: znodePath.default("/"),
+    earlierPath: znodePath,
   }),
   metrics: strictOptions({ after: integer({ from: 0 }).default(0) }),
   sessions: strictOptions({
@@ -74,6 +75,9 @@ export const ARGUMENTS = {
     expiresInMs: integer({ from: 1000, to: 10 * 365 * 86_400_000 }),
     comment: string.default(""),
     force: boolean,
+    /** The row of the top clients that the rule is meant for, and the further clients that its dialog has shown. */
+    row: strictOptions({ address: string.required(), identity: string.required() }),
+    shown: listOf(string, "clients"),
   }),
   enforceRule: strictOptions({ id: string.required(), force: boolean }),
   addresses: strictOptions({ ids: shortListOf(string, "session ids").required() }),

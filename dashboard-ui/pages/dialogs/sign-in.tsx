@@ -5,7 +5,8 @@ import { Dialog } from "../../components/dialog.tsx";
 import { Notice } from "../../components/states.tsx";
 import { call, failureOf, token } from "../../state/api.ts";
 import { route } from "../../state/route.ts";
-import { about, isSigningIn, mayWrite } from "../../state/visitor.ts";
+import { remember, remembered } from "../../state/storage.ts";
+import { about, hasSignInEnded, isSigningIn, mayWrite } from "../../state/visitor.ts";
 import { validatePath } from "../../values/paths.ts";
 import { closeJobChange } from "../applications/job-dialog.tsx";
 import { closePause } from "../applications/pause-button.tsx";
@@ -14,7 +15,7 @@ import { closeDialog } from "./requested.tsx";
 
 const HINTS = {
   Digest:
-    "As with addauth digest. The password is checked against the ACLs of the root and of the selected znode, if they name this user.",
+    "As with addauth digest. The password is checked against the ACLs of the root, of the selected znode and of /operators, if they name this user.",
   SASL: "A user from the servers' JAAS or password file. The server checks the password.",
   Certificate: "You act as the identity in the certificate that your browser presented.",
 };
@@ -30,13 +31,17 @@ export function SignInDialog() {
   const signIn = async () => {
     const { path } = route.value;
     const place = validatePath(path) === undefined ? path : "/";
+    // A renewal happens wherever the sign-in has ended, which need not be a znode that confirms the password.
+    const earlierPath = (hasSignInEnded.value && remembered("sessionStorage", "signInPath")) || undefined;
     const credentials = {
       scheme: scheme.value.toLowerCase(),
       user: user.value,
       password: password.value,
       path: place,
+      earlierPath,
     };
     token.value = (await call("signIn", credentials)).token;
+    remember("sessionStorage", "signInPath", earlierPath ?? place);
     hasSucceeded.current = true;
     return "close" as const;
   };

@@ -13,7 +13,12 @@ export interface Credentials {
   readonly password: string;
   /** The znode that the visitor is looking at. Its ACL may confirm a digest password. */
   readonly path: string;
+  /** The `path` of the sign-in that has ended, and that this one renews. */
+  readonly earlierPath?: string | undefined;
 }
+
+/** The znode whose ACL names the operators besides the administrator. */
+const OPERATORS_PATH = "/operators";
 
 /** Longer names share a count, which limits the memory for the counts. */
 const USER_CHARS_MAX = 256;
@@ -25,8 +30,8 @@ const NOT_LOCAL =
 const UNPROVEN =
   "This password could not be confirmed. Check it, or open a znode whose ACL gives this user the admin " +
   "permission and sign in there. To create the first user, run `menagerie init-admin USER`. If there is an " +
-  'administrator already, run `addauth digest USER:PASSWORD` and `create /operators "" auth::cdrwa` in zkCli, and ' +
-  "sign in at /operators.";
+  "administrator already, the ACL of /operators can name further users. To create it, open `menagerie cli`, and " +
+  'run `addauth digest USER:PASSWORD` and `create /operators "" auth::cdrwa`.';
 
 /** Checks credentials and turns them into sessions. */
 export class SignIn {
@@ -107,11 +112,16 @@ export class SignIn {
     // With allowSaslFailedClients a failed login keeps its connection, so being connected is no proof.
     if (credentials.scheme === "sasl")
       return (await client.whoAmI()).some(({ scheme }) => scheme === "sasl") ? "right" : "wrong";
-    return proveDigest(client, credentials, [credentials.path, "/"], async (path) => {
+    const isForbiddenWithout = async (path: string): Promise<boolean> => {
       const read = this.#visitors.anonymous(caller).client.getAcl(path).catch(absence);
       // A server that admits no anonymous session says nothing about this password.
       return (await read.catch(() => undefined)) === "NOAUTH";
-    });
+    };
+    const { path, earlierPath = OPERATORS_PATH } = credentials;
+    const proof = await proveDigest(client, credentials, [path, "/"], isForbiddenWithout);
+    // These may still name a former password, so they do not overrule an ACL by which this one is wrong.
+    const further = [...new Set([earlierPath, OPERATORS_PATH])];
+    return proof === "unknown" ? proveDigest(client, credentials, further, isForbiddenWithout) : proof;
   }
 
   /**

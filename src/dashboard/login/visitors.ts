@@ -114,7 +114,7 @@ export async function connected(client: Client): Promise<Client> {
     )?.message;
     throw new CallRejectedError(
       "UNAVAILABLE",
-      `Cannot open a ZooKeeper session${reason ? ` (${reason})` : ""}. Check the Overview for a quorum.`,
+      `Cannot open a ZooKeeper session${reason ? ` (${reason})` : ""}. The servers may have no quorum.`,
     );
   }
 }

@@ -4,14 +4,16 @@ import { createHash } from "node:crypto";
 import { createRequire } from "node:module";
 import { join } from "node:path";
 import type { Browser } from "playwright-core";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { VirtualDisk } from "../../../sim/virtual/virtual-disk.ts";
 import { createPrng } from "../../../src/base/prng.ts";
 import { parseAcl } from "../../../src/client/index.ts";
 import builtPages from "../../../src/dashboard/built-pages.ts";
 import { LIMITS } from "../../../src/dashboard/limits.ts";
+import { Visitors } from "../../../src/dashboard/login/visitors.ts";
+import { TOKEN_HEADER } from "../../../src/dashboard/shared/api.ts";
 import { directoryWith } from "../../support/cli/directories.ts";
-import { launchChromium, Tab } from "../../support/dashboard/browser.ts";
+import { launchChromium, Tab, TIMEOUT_MS } from "../../support/dashboard/browser.ts";
 import { startWithDashboard } from "../../support/dashboard/in-process.ts";
 import { replace, replaceUntilRestored } from "../../support/replace.ts";
 import { REPOSITORY } from "../../support/repository/root.ts";
@@ -105,4 +107,31 @@ test("an expired login can neither read nor write, and its draft is saved after 
   await tab.answer("Save");
   await tab.page.locator("dialog").waitFor({ state: "detached" });
   expect(await world.stored()).toBe("typed");
+});
+
+test("a login ends while its browser sends nothing, and the page says so when it continues", async () => {
+  await using world = await start();
+  const { tab } = world;
+  await tab.press("Sign in to read");
+  // As on a sleeping laptop, no request with the new token reaches the server.
+  const awake = Promise.withResolvers<void>();
+  await tab.page.route("**/api/*", async (route) => {
+    if (route.request().headers()[TOKEN_HEADER] !== "-") await awake.promise;
+    await route.continue();
+  });
+  const admit = vi.spyOn(Visitors.prototype, "admit");
+  onTestFinished(() => admit.mockRestore());
+  const restoreIdleTime = replaceUntilRestored(LIMITS, "operatorIdleMs", 1);
+  try {
+    await signInBySasl(tab, ANN);
+    await expect.poll(() => admit.mock.lastCall?.[2].state, { timeout: TIMEOUT_MS }).toBe("closed");
+  } finally {
+    restoreIdleTime();
+    awake.resolve();
+  }
+  await tab.see("Your sign-in has ended");
+  expect(await tab.page.getByText("only for ann").count()).toBe(0);
+  await tab.press("Sign in again");
+  await signInBySasl(tab, ANN);
+  await tab.see("only for ann");
 });

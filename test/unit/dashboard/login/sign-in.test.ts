@@ -3,11 +3,13 @@ import { expect, onTestFinished, test, vi } from "vitest";
 import { performance } from "../../../../src/base/real-time.ts";
 import { connectLazily, digestAcl, parseAcl } from "../../../../src/client/index.ts";
 import type { ConnectOptions } from "../../../../src/client/options.ts";
+import { CALLS } from "../../../../src/dashboard/calls.ts";
 import { LIMITS } from "../../../../src/dashboard/limits.ts";
 import { proveDigest } from "../../../../src/dashboard/login/digest-proof.ts";
 import { SignIn } from "../../../../src/dashboard/login/sign-in.ts";
 import { Visitors } from "../../../../src/dashboard/login/visitors.ts";
-import { pageCaller } from "../../../support/admin/http-parts.ts";
+import { WorkerQueue } from "../../../../src/recipes/index.ts";
+import { pageCall, pageCaller } from "../../../support/admin/http-parts.ts";
 import { actionWorld } from "../../../support/clients/action-world.ts";
 import { idleClient } from "../../../support/clients/idle-client.ts";
 import { override } from "../../../support/override.ts";
@@ -210,4 +212,41 @@ test("a digest login ends when the ACL that confirmed it has another hash", asyn
   await world.ann.setAcl(path, digestAcl("ann", "changed"));
   await visitors.checkPasswords();
   expect(visitors.signedIn(caller, token)).toBeUndefined();
+});
+
+test("/operators and the path of an ended sign-in confirm only the password that they name", async () => {
+  const visitors = new Visitors();
+  onTestFinished(() => visitors.close());
+  const caller = pageCaller({ connect: (options) => connectLazily(world.server.connectString, options) });
+  const signIn = new SignIn(visitors);
+  const path = await world.plant();
+  const outcome = (user: string, password: string, more = {}) =>
+    signIn.attempt(caller, { scheme: "digest", user, password, path, ...more }, false).then(
+      async (token) => {
+        await visitors.checkPasswords();
+        return visitors.signedIn(caller, token)?.operator?.isVerified;
+      },
+      ({ code }) => code,
+    );
+  await world.zk.create("/operators", { acl: digestAcl("bob", "right") });
+  await world.zk.create("/earlier", { acl: digestAcl("eve", "right") });
+  await world.zk.create("/changed", { acl: [...digestAcl("bob", "newer"), ...parseAcl("world:anyone:r")] });
+  const earlier = { earlierPath: "/earlier" };
+  expect([await outcome("bob", "right"), await outcome("eve", "right", earlier)]).toEqual([true, true]);
+  expect([
+    await outcome("bob", "wrong"),
+    await outcome("eve", "right"),
+    await outcome("eve", "wrong", earlier),
+    await outcome("bob", "right", { path: "/changed" }),
+  ]).toEqual(["UNPROVEN", "UNPROVEN", "UNPROVEN", "AUTHFAILED"]);
+});
+
+test.each([
+  [true, "digest:ann"],
+  [false, "a user of the dashboard"],
+])("with a confirmed password %s, a queue is paused by %s", async (isVerified, pausedBy) => {
+  const path = `${await world.plant()}/queue`;
+  await new WorkerQueue(world.zk, path).put("job");
+  const visitor = { operator: { user: "ann", isVerified }, client: async () => world.ann };
+  expect(await CALLS.pause(pageCall({ path, action: "pause" }, visitor))).toMatchObject({ paused: { pausedBy } });
 });
