@@ -2,6 +2,7 @@ import { Fragment } from "preact";
 import { useEffect } from "preact/hooks";
 import { ensemble, health } from "../state/health.ts";
 import { hrefOf, route } from "../state/route.ts";
+import { dashboardLinkOf } from "../values/dashboard-link.ts";
 import { Icon } from "./icon.tsx";
 
 /** The health in the menu and in the tab's title. */
@@ -34,7 +35,7 @@ export function HealthBanner() {
 
 /** Says that this page's server is gone, and links to the same page on the other members. */
 export function OfflineNotice() {
-  const others = ensemble.value.value?.members.filter(({ dashboardUrl }) => dashboardUrl) ?? [];
+  const others = ensemble.value.value?.members.filter((member) => dashboardLinkOf(member, location)) ?? [];
   // Reading the route renders the links again after a navigation.
   const hash = route.value && location.hash;
   return (

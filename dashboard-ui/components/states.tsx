@@ -1,15 +1,17 @@
 import type { ComponentChildren } from "preact";
 import type { Failure } from "../../src/dashboard/shared/api.ts";
+import { connectionFlags } from "../state/health.ts";
 import type { Polled } from "../state/use-poll.ts";
 import { about, isSigningIn } from "../state/visitor.ts";
+import { splitCommands } from "../values/commands.ts";
 import { visibleStart } from "../values/visible.ts";
 import { Icon, type IconName } from "./icon.tsx";
 
-/** Messages that the command line shares put commands between backticks. */
+/** Messages that the command line shares put commands between backticks. Each is shown with its server. */
 export function withCommands(message: string): ComponentChildren {
-  return visibleStart(message, 1000)
-    .split(/`(menagerie [^`]+)`/)
-    .map((part, at) => (at % 2 === 0 ? part : <code key={at}>{part}</code>));
+  return splitCommands(visibleStart(message, 1000), connectionFlags.value).map((part, at) =>
+    at % 2 === 0 ? part : <code key={at}>{part}</code>,
+  );
 }
 
 /** A coloured message. */

@@ -86,9 +86,10 @@ function Detail({ detail }: { detail: SessionDetail }) {
   const { connection, lastConnection } = summary;
   const expiry = lastConnection ? `, about ${duration(lastConnection.timeoutMs)} after its last packet` : "";
   const waits = (list: readonly Wait[]) =>
-    list.map(({ session, address, path }) => (
+    list.map(({ session, name, address, path }) => (
       <li key={`${session} ${path}`}>
-        <SessionLink id={session} address={address} /> <span class="muted">at</span> <PathLink path={path} />
+        <SessionLink id={session} address={name ? `${name} (${address ?? session})` : address} />{" "}
+        <span class="muted">at</span> <PathLink path={path} />
       </li>
     ));
   const links = (paths: readonly string[]) =>

@@ -99,16 +99,16 @@ function SessionList() {
 
 function State({ session }: { session: SessionSummary }) {
   const { connection, holdsUp, waitsFor, leads, standsBy, isDisconnected } = session;
-  if (holdsUp > 0 || waitsFor > 0 || isDisconnected)
+  if (holdsUp + waitsFor + leads + standsBy > 0 || isDisconnected)
     return (
       <>
+        {leads > 0 && <Badge tone="good">Leader</Badge>}
+        {standsBy > 0 && <Badge tone="plain">Standby</Badge>}
         {holdsUp > 0 && <Badge tone="warn">Blocking {count(holdsUp)}</Badge>}
         {waitsFor > 0 && <Badge tone="info">Waiting</Badge>}
         {isDisconnected && <Badge tone="bad">Disconnected</Badge>}
       </>
     );
-  if (leads > 0) return <Badge tone="good">Leader</Badge>;
-  if (standsBy > 0) return <Badge tone="plain">Standby</Badge>;
   return (
     <Badge tone="plain">
       {session.isDashboard ? "This dashboard" : connection ? "Connected" : "Unknown"}

@@ -3,7 +3,7 @@ import type { EnsembleEvent, MemberRole, Overview, RoleSpan } from "../../src/mo
 import { Badge, Card, type Tone } from "../components/layout.tsx";
 import { Empty } from "../components/states.tsx";
 import { DASH, dateAndTime, duration, timeOfDay } from "../values/format.ts";
-import { lastElection } from "../values/last-election.ts";
+import { type Election, lastElection } from "../values/last-election.ts";
 import { visible } from "../values/visible.ts";
 import { splitVotes } from "../values/votes.ts";
 
@@ -29,6 +29,12 @@ function textOf({ kind, text }: EnsembleEvent): string {
     .replace(/^(.+?: .+?): (.+)$/, "$1 ($2)");
 }
 
+function electionText({ winner, time, isTimeBound, cause }: Election, now: number): string {
+  if (time === undefined) return `at an unknown time, won by ${winner}.`;
+  const reason = cause ? ` Cause: ${textOf(cause).replace(/^Looking for a leader: /, "")}.` : "";
+  return `${isTimeBound ? "at least " : ""}${duration(now - time)} ago, won by ${winner}.${reason}`;
+}
+
 function toneOf({ kind, level }: EnsembleEvent): Tone {
   if (kind === "unreachable") return "bad";
   if (level === "warn") return "warn";
@@ -51,7 +57,7 @@ export function Timeline({ overview }: { overview: Overview }) {
         />
       </Card>
     );
-  const election = lastElection(events);
+  const election = lastElection(events, overview.members);
   const toggle = (
     <button type="button" onClick={() => (showsAll.value = !showsAll.value)}>
       {showsAll.value ? "Show latest" : `Show all ${events.length}`}
@@ -61,9 +67,7 @@ export function Timeline({ overview }: { overview: Overview }) {
     <Card title="Timeline" actions={events.length > FIRST_EVENTS && toggle}>
       {election && (
         <p class="last-election">
-          <strong>Last election</strong> {election.won.isTimeBound && "at least "}
-          {duration(now - election.won.time)} ago, won by {election.won.member}.{" "}
-          {election.cause && textOf(election.cause)}
+          <strong>Last election</strong> {electionText(election, now)}
         </p>
       )}
       <RoleBars overview={overview} />

@@ -1,6 +1,7 @@
 import { computed, signal } from "@preact/signals";
 import { useLayoutEffect } from "preact/hooks";
 import type { Overview } from "../../src/monitor/types.ts";
+import { connectionFlagsOf } from "../values/commands.ts";
 import { healthOf } from "../values/health.ts";
 import { call, failureOf } from "./api.ts";
 import type { Polled } from "./use-poll.ts";
@@ -13,6 +14,8 @@ const FIRST_DELAY_MS = 400;
 export const ensemble = signal<Polled<Overview>>({});
 /** The summary of {@link ensemble}. */
 export const health = computed(() => healthOf(ensemble.value.value, ensemble.value.failure !== undefined));
+/** What a suggested command needs to reach the ensemble. Undefined until that has been read. */
+export const connectionFlags = computed(() => connectionFlagsOf(ensemble.value.value?.members ?? []));
 
 /** Keeps {@link ensemble} current. Unlike other polls it continues in a hidden tab, whose title shows the health. */
 export function useHealthPoll(isOverview: boolean): void {

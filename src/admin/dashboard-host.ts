@@ -61,6 +61,8 @@ export interface LocalAccess {
   readonly trustsLocalCallers: boolean;
   /** Whether the operator has chosen to let every caller read znodes without a verified login. */
   readonly admitsAnonymousReads: boolean;
+  /** An open client port, and if possible one without TLS. It has no `host` if it listens on all addresses. */
+  clientPort(): { readonly host?: string; readonly port: number; readonly isSecure: boolean } | undefined;
   /** Why the client ports would not admit this caller, as a sentence to show; undefined if they would. */
   rejection(caller: HttpCaller): string | undefined;
   /**

@@ -7,8 +7,9 @@ import { shared } from "../base/pacing.ts";
 import { formatAddress } from "../client/index.ts";
 import { localClient } from "../client/local-client.ts";
 import { MONITOR_LIMITS } from "../monitor/limits.ts";
-import type { Member } from "../monitor/member.ts";
+import { type Member, NoEndpointError } from "../monitor/member.ts";
 import { sendFourLetterWord } from "../transport/dialling/four-letter-client.ts";
+import { commandFlagsOf } from "./command-flags.ts";
 import { CallRejectedError } from "./failure.ts";
 import { dashboard } from "./plugin.ts";
 import type { DashboardSite } from "./site.ts";
@@ -70,6 +71,7 @@ function standalone(host: DashboardHost): Member {
     name: "This server",
     address: hostname(),
     serverId: undefined,
+    commandFlags: ownFlags(host, hostname()),
     command: (command) => host.command(command),
     word: () => Promise.reject(new Error("its admin commands failed")),
   };
@@ -84,15 +86,20 @@ function memberAt(host: DashboardHost, location: MemberLocation): Member {
     isPeer: true,
     dashboardUrl:
       location.is_self || location.admin_url === null ? undefined : new URL("/", location.admin_url).href,
+    commandFlags: location.is_self ? ownFlags(host, location.host) : undefined,
     command: (command) => host.command(command, location.is_self ? undefined : serverId),
     async word(word) {
       if (port === null)
-        throw new Error(
-          location.admin_url === null
-            ? "its AdminServer is not known; set admin.memberUrls"
-            : "its AdminServer does not respond",
-        );
+        throw location.admin_url === null
+          ? new NoEndpointError("its AdminServer is not known; set admin.memberUrls")
+          : new Error("its AdminServer does not respond");
       return sendFourLetterWord(location.host, port, word, MONITOR_LIMITS.memberTimeoutMs);
     },
   };
+}
+
+/** @param name of this machine, for a client port that listens on all of its addresses */
+function ownFlags(host: DashboardHost, name: string): string | undefined {
+  const open = host.clientPort();
+  return open && commandFlagsOf(formatAddress({ host: open.host ?? name, port: open.port }), open.isSecure);
 }

@@ -5,6 +5,7 @@ import type { Client } from "../client/index.ts";
 import { type ConnectOptions, connectLazily } from "../client/index.ts";
 import { type MemberEndpoints, memberAt } from "../monitor/remote-member.ts";
 import { zxidText } from "../protocol/zxid.ts";
+import { commandFlagsOf } from "./command-flags.ts";
 import { absence } from "./failure.ts";
 import { dashboard } from "./plugin.ts";
 import type { ZnodeChange } from "./shared/api.ts";
@@ -64,7 +65,8 @@ async function siteOf(options: StandaloneOptions): Promise<DashboardSite> {
     log: options.log,
     async members() {
       members = (await options.members?.()) ?? named;
-      return members;
+      const isSecure = Boolean(options.client.tls);
+      return members.map((member) => ({ ...member, commandFlags: commandFlagsOf(member.address, isSecure) }));
     },
     allowedHosts: async () => [options.address, ...options.allowedHosts],
     callerOf: (request) => ({

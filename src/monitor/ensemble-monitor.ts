@@ -75,6 +75,7 @@ export class EnsembleMonitor {
       ...member,
       reportedRole: reportedRoleOf(member, all),
       dashboardUrl: monitors[at]!.member.dashboardUrl,
+      commandFlags: monitors[at]!.member.commandFlags,
     }));
     const events = monitors.flatMap((monitor) => monitor.events.toReversed()).sort((a, b) => b.time - a.time);
     const facts = windows.map((window, at) => ({

@@ -4,6 +4,8 @@ export interface Member {
   readonly address: string;
   readonly serverId: number | undefined;
   readonly dashboardUrl?: string | undefined;
+  /** The flags with which a command reaches it, as text for a shell. */
+  readonly commandFlags?: string | undefined;
   /** True if another member queries it. Members need not be able to reach each other's client and admin ports. */
   readonly isPeer?: boolean;
   /** True if its address comes from a member that has located all others. Behind a tunnel, it does not work. */

@@ -10,6 +10,12 @@ type ReportedSettings = Omit<MemberSettings, "name">;
 /** Apache's AdminServer reveals passwords to any caller. The dashboard does not pass them on. */
 const SECRET = /pass(word|phrase)|secret|superDigest|credential|token$/i;
 
+/** Stands for the value of a secret. */
+export const HIDDEN = "***";
+
+/** Apache reads these only as system properties, so a server that lists no such property has no superuser of that kind. */
+const SUPER_KEYS = ["DigestAuthenticationProvider.superDigest", "SASLAuthenticationProvider.superPassword"];
+
 /** Apache's servers do not report their defaults. These are the defaults of the options that are commonly set. */
 const APACHE_DEFAULTS = new Map(
   Object.entries({
@@ -78,6 +84,8 @@ async function fromApache(member: Member): Promise<ReportedSettings> {
     const key = name.replace(/_(.)/g, (_, letter: string) => letter.toUpperCase());
     if (key !== "command" && key !== "error") settings.set(key, namedSetting(key, String(value)));
   }
+  for (const key of SUPER_KEYS)
+    if (!settings.has(key)) settings.set(key, { key, value: null, origin: null, remarks: [] });
   return {
     settings: [...settings.values()],
     notes: ["Apache servers do not report all options, or the exact source of each value."],
@@ -102,7 +110,7 @@ function namedSetting(key: string, value: string): ReportedSetting {
 function settingOf(key: string, value: string, origin: string | null): ReportedSetting {
   return {
     key,
-    value: SECRET.test(key) ? "***" : value,
+    value: SECRET.test(key) ? HIDDEN : value,
     default: APACHE_DEFAULTS.get(key),
     origin,
     remarks: [],

@@ -9,7 +9,7 @@ import {
   queryCommand,
   queryFourLetterWord,
 } from "./commands.ts";
-import type { Member } from "./member.ts";
+import { type Member, NoEndpointError } from "./member.ts";
 import type { MemberRole, MemberStatus } from "./types.ts";
 
 /** What a member reports about itself, with all values of `mntr`. */
@@ -91,6 +91,7 @@ export async function readByFourLetterWords(member: Member): Promise<Reading> {
       role: text instanceof FourLetterWordRejectedError ? "unknown" : "unreachable",
       problem: message || String(code),
       ...(code === "ETIMEDOUT" && { hasTimedOut: true }),
+      ...(text instanceof NoEndpointError && { isUnqueried: true }),
       numbers: {},
     };
   }

@@ -26,15 +26,15 @@ export function roleAfter(
 
 /** Joins a member's changes of role into periods. The last one lasts until `now`. */
 export function roleSpans(
-  { name, reportedRole }: MemberStatus,
+  { name, reportedRole, isUnqueried }: MemberStatus,
   changes: readonly RoleChange[],
   now: number,
 ): RoleSpan[] {
   const sorted = changes.toSorted((a, b) => a.time - b.time);
   const last = sorted.at(-1);
   // The other members confirm the role of a server that only the monitor cannot reach.
-  if (last?.role === "unreachable" && reportedRole !== undefined)
-    sorted[sorted.length - 1] = { ...last, role: reportedRole };
+  if (last?.role === "unreachable" && (reportedRole !== undefined || isUnqueried))
+    sorted[sorted.length - 1] = { ...last, role: reportedRole ?? "unknown" };
   return sorted
     .filter(({ role }, at) => role !== sorted[at - 1]?.role)
     .map(({ role, time }, at, all) => ({

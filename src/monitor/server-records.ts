@@ -51,10 +51,10 @@ export class ServerRecords {
       const key = `${event.id} ${event.time}`;
       const statedMs = event.time - this.#aheadMs;
       const time = this.#copied.get(key) ?? Math.min(statedMs, latestMs);
-      const { kind, level, text } = event;
+      const { kind, level, text, epoch } = event;
       const bound = statedMs - time > CLOCK_OFFSET_MS_MAX && { isTimeBound: true as const };
       if (!this.#copied.has(key))
-        news.push({ time, kind, level, text, role: roleAfter(event, isStandalone), ...bound });
+        news.push({ time, kind, level, text, epoch, role: roleAfter(event, isStandalone), ...bound });
       copied.set(key, time);
       latestMs = time;
     }

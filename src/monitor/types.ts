@@ -25,6 +25,8 @@ export interface MemberStatus {
   readonly address: string;
   /** For a dashboard inside another member: the address of this one's dashboard, if that is known. */
   readonly dashboardUrl?: string | undefined;
+  /** For a dashboard: the flags with which a command reaches this member, such as `--server zk1:2281 --tls`. */
+  readonly commandFlags?: string | undefined;
   readonly role: MemberRole;
   /** Set while it is halted or stays out. */
   readonly safety?: ReportedSafety | undefined;
@@ -32,6 +34,8 @@ export interface MemberStatus {
   readonly problem?: string | undefined;
   /** The query had no response in time, so the process may still exist. */
   readonly hasTimedOut?: boolean | undefined;
+  /** No port of the unreachable server is known, so nothing was sent to it, and it may well serve. */
+  readonly isUnqueried?: true | undefined;
   /** For an unreachable server: its role according to the other members, if they report it as serving. */
   readonly reportedRole?: "leader" | "follower" | undefined;
   /** Its latest sample, if that is recent. */
@@ -117,6 +121,8 @@ export interface EnsembleEvent {
   readonly isTimeBound?: true | undefined;
   /** The role that the server has from this event on, if the event changes it. */
   readonly role?: MemberRole | undefined;
+  /** The epoch in which a Menagerie server has begun to serve. */
+  readonly epoch?: number | undefined;
 }
 
 /** The state of the ensemble. Findings are worst first, events newest first. */
@@ -220,6 +226,8 @@ export type SessionColumn = (typeof SESSION_ORDERS)[number];
 export interface Wait {
   readonly path: string;
   readonly session: string;
+  /** As in its {@link SessionSummary}. */
+  readonly name?: string | undefined;
   readonly address: string | null;
 }
 

@@ -1,5 +1,6 @@
 import { condition } from "./health/conditions.ts";
 import { comparableValue, isAlwaysCompared } from "./health/shared-settings.ts";
+import { HIDDEN } from "./read-settings.ts";
 import type { MemberSettings, ReportedSetting } from "./types.ts";
 
 /** The doctor checks these two only in a zoo.cfg, because their severity depends on the machine. */
@@ -53,6 +54,7 @@ function differences(own: ReportedSetting, members: readonly MemberSettings[]): 
     if (other === undefined || other.value === own.value || comparable(other) === comparable(own)) return [];
     // Defaults differ between releases, or follow from another option.
     if (own.origin === null && other.origin === null && !isAlwaysCompared(own.key)) return [];
-    return `${name} has ${other.value ?? "no value"}. All members should agree.`;
+    const value = other.value === HIDDEN ? "a value" : (other.value ?? "no value");
+    return `${name} has ${value}. All members should agree.`;
   });
 }

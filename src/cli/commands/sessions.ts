@@ -194,7 +194,8 @@ function detailLines({
     count !== null && count > visible.length
       ? [...visible, `(${count - visible.length} not shown)`]
       : visible;
-  const other = ({ path, session, address }: Wait): string => `${path}: ${session} ${address ?? ""}`.trim();
+  const other = (wait: Wait): string =>
+    `${wait.path}: ${[wait.session, wait.address, wait.name].filter(Boolean).join(" ")}`;
   const facts: Record<string, string | readonly string[] | null | undefined> = {
     Session: id,
     Name: name,

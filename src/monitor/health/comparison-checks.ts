@@ -1,5 +1,6 @@
 import { CLOCK_OFFSET_MS_MAX, clockDifferences } from "../clock-offset.ts";
 import { isServing } from "../health-rules.ts";
+import { HIDDEN } from "../read-settings.ts";
 import { releaseOf } from "../server-state.ts";
 import type { Alert, Check } from "./check.ts";
 import { votingText } from "./membership-checks.ts";
@@ -55,7 +56,7 @@ export const COMPARISON_CHECKS: readonly Check<Servers>[] = [
   {
     id: "settings-differ",
     level: "warning",
-    when: "Menagerie servers of one version differ in any other option, apart from addresses, paths, logging and secrets.",
+    when: "Menagerie servers of one version differ in any other option, apart from addresses, paths and logging. A secret differs if only some have it.",
     meaning: "Backups, limits or access then depend on which server leads, or on the server of a client.",
     fix: "Use the same values on all members, for example with menagerie apply.",
     title: "The servers have different settings",
@@ -68,9 +69,9 @@ export const COMPARISON_CHECKS: readonly Check<Servers>[] = [
     find: (servers) => {
       // Only Menagerie's AdminServer reports all options.
       const reporting = servers.filter((server) => server.settings.has("backup.keep"));
-      const values = new Map(
-        reporting.map((server) => [server, otherSharedSettings((key) => server.settings.get(key)?.value)]),
-      );
+      const valuesOf = ({ settings, secrets }: ServerFacts) =>
+        otherSharedSettings((key) => (secrets?.has(key) ? HIDDEN : settings.get(key)?.value));
+      const values = new Map(reporting.map((server) => [server, valuesOf(server)]));
       // Versions differ in their options and defaults.
       return [...new Set(reporting.map(({ version }) => version))].flatMap((version) => {
         const group = reporting.filter((server) => server.version === version);

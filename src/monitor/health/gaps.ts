@@ -39,8 +39,9 @@ export function* gapsOf(servers: readonly ServerDetails[]): Iterable<string> {
   }
   for (const { name, isPending } of servers.filter(isServing))
     if (isPending) yield `the settings of ${name}. They are being read.`;
-  for (const { name, role, reportedRole, problem } of servers) {
+  for (const { name, role, reportedRole, problem, isUnqueried } of servers) {
     if (reportedRole !== undefined) yield `${name}, which serves according to the other members: ${problem}.`;
+    else if (isUnqueried) yield `${name}, which may or may not serve: ${problem}.`;
     if (role === "unknown" && problem === undefined) yield `${name}. It has not responded yet.`;
   }
   const hidden = servers.filter((server) => isHidden(server, servers)).map(({ name }) => name);

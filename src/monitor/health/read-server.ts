@@ -4,7 +4,7 @@ import type { FileSettings } from "../../config/settings.ts";
 import { ignoreFailure, queryCommand } from "../commands.ts";
 import type { Member } from "../member.ts";
 import { MemberMonitor } from "../member-monitor.ts";
-import { readSettings } from "../read-settings.ts";
+import { HIDDEN, readSettings } from "../read-settings.ts";
 import { readTraffic } from "../read-traffic.ts";
 import {
   isApache,
@@ -31,6 +31,8 @@ export interface ServerSetup
   readonly settings: FileSettings;
   /** The keys of the settings for which it uses the default. */
   readonly defaulted?: ReadonlySet<string>;
+  /** The keys of the secrets that are set. They are not among the settings, because their values are not known. */
+  readonly secrets?: ReadonlySet<string>;
   readonly options: OptionValues;
   readonly environment: ReadonlyMap<string, string>;
   /** The system properties of an Apache server that concern the JVM, such as a JMX port. */
@@ -85,6 +87,7 @@ export async function readSetup(monitor: MemberMonitor): Promise<ServerSetup> {
     adminFailure: monitor.adminFailure,
     settings,
     defaulted: new Set(reported.filter(({ origin }) => origin === null).map(({ key }) => key)),
+    secrets: new Set(reported.filter(({ value }) => value === HIDDEN).map(({ key }) => key)),
     options: optionValues(new OptionReader(settings, new Map())),
     environment,
     jvmProperties: new Map(Object.entries(properties ?? {}).filter(([name]) => JVM_PROPERTY.test(name))),
@@ -97,7 +100,7 @@ function settingsOf(settings: readonly ReportedSetting[]): FileSettings {
   return new Map(
     settings.flatMap(({ key, value }) => {
       // Servers report the peer type as a number and a closed port as -1, neither of which is valid in a file.
-      if (value === null || value === "***" || key === "peerType" || (/Port$/.test(key) && value === "-1"))
+      if (value === null || value === HIDDEN || key === "peerType" || (/Port$/.test(key) && value === "-1"))
         return [];
       return [[key, { key, value, origin: { kind: "entry" } }] as const];
     }),

@@ -36,10 +36,8 @@ export function isHostSpecific(key: string): boolean {
     .some((option) => option.key === key && !SHARED_OPTIONS.includes(option));
 }
 
-/** The options that are compared between members. Servers do not report secrets. */
-const COMPARED = new Map(
-  SHARED_OPTIONS.filter(({ type }) => !type.isSecret).map((option) => [option.key, option]),
-);
+/** The options that are compared between members. */
+const COMPARED = new Map(SHARED_OPTIONS.map((option) => [option.key, option]));
 
 /** Whether the members' values of this option are compared even if none of them sets it. */
 export function isAlwaysCompared(key: string): boolean {
@@ -48,12 +46,13 @@ export function isAlwaysCompared(key: string): boolean {
 
 /**
  * A value in a form that does not depend on its spelling, or undefined if members need not share it. Files may be in
- * different places, so a path only has to be set.
+ * different places, so a path only has to be set. Of a secret, servers report no more than that.
  */
 export function comparableValue(key: string, text: string | null | undefined): string | undefined {
   const type = COMPARED.get(key)?.type;
   if (type === undefined) return undefined;
   if (!text) return "(not set)";
+  if (type.isSecret) return "(a secret)";
   if (type.name === "path") return "(a file)";
   const parsed = type.parse(text, "property");
   if (!parsed.ok || parsed.value instanceof RegExp) return text;

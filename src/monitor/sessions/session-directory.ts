@@ -103,9 +103,11 @@ export class SessionDirectory {
    */
   async detail(id: string, listable: ReadableFilter, viewOf?: ViewSource): Promise<SessionDetail | null> {
     const inventory = await this.#reader.inventory();
-    if ((await hiddenSessions(inventory.lastConnections, viewOf, inventory.ephemerals))(id)) return null;
+    const isHidden = await hiddenSessions(inventory.lastConnections, viewOf, inventory.ephemerals);
+    if (isHidden(id)) return null;
+    const identities = await visibleIdentities(inventory, viewOf);
     const name = (await namesOf(inventory, [id], listable)).get(id);
-    const summary = summaryOf(inventory, id, name ?? (await visibleIdentities(inventory, viewOf)).get(id));
+    const summary = summaryOf(inventory, id, name ?? identities.get(id));
     if (summary === undefined) return null;
     const visible = async <T>(all: readonly T[] | undefined, pathOf: (item: T) => string): Promise<T[]> => {
       const items = (all ?? []).slice(0, MONITOR_LIMITS.rowsMax);
@@ -117,12 +119,20 @@ export class SessionDirectory {
       const view = paths.length > 0 ? await viewOf?.() : undefined;
       return paths.filter((path) => view?.rulesAllow(path) ?? true).sort();
     };
+    const others = async (side: "holders" | "waiters"): Promise<Wait[]> => {
+      const waits = await visible(othersIn(inventory, id, side), ({ path }) => path);
+      const ids = waits.map(({ session }) => session);
+      const names = await namesOf(inventory, ids, listable);
+      const nameOf = (other: string): string | undefined =>
+        inventory.lastConnections.get(other)?.clientName || (names.get(other) ?? identities.get(other));
+      return waits.map((wait) => (isHidden(wait.session) ? wait : { ...wait, name: nameOf(wait.session) }));
+    };
     return {
       summary,
       ephemerals: await visiblePaths(inventory.ephemerals?.get(id)),
       watches: await visiblePaths(watchesOf(inventory, id)),
-      waitsFor: await visible(othersIn(inventory, id, "holders"), ({ path }) => path),
-      holdsUp: await visible(othersIn(inventory, id, "waiters"), ({ path }) => path),
+      waitsFor: await others("holders"),
+      holdsUp: await others("waiters"),
       elections: await visible(inventory.elections.get(id), ({ path }) => path),
     };
   }

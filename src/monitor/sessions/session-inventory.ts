@@ -193,7 +193,8 @@ export class InventoryReader {
     return {
       connections,
       lastConnections: this.#lastConnections,
-      isListed,
+      // A server without a leader lists no connection, which says nothing about the sessions.
+      isListed: isListed && serving.length > 0,
       isComplete: unlisted.length === 0 && !isPartial,
       names,
       identities: this.#identities,
@@ -215,5 +216,6 @@ function activityOf(row: ConnectionRow, known: Activity | undefined, time: numbe
 }
 
 function isDown(status: MemberFacts, all: readonly MemberFacts[]): boolean {
-  return status.role === "unreachable" && reportedRoleOf(status, all) === undefined && !isHidden(status, all);
+  if (status.role !== "unreachable" || status.isUnqueried) return false;
+  return reportedRoleOf(status, all) === undefined && !isHidden(status, all);
 }

@@ -22,6 +22,7 @@ export function unlistedNotes(unlisted: Readonly<Record<List, readonly MemberMon
 }
 
 function reasonOf({ member, status, adminFailure }: MemberMonitor, words: string): string {
+  if (status.isUnqueried) return "set admin.memberUrls, because no port is known";
   if (status.role === "unreachable") return "it is unreachable";
   if (status.role === "looking") return "it is not serving clients";
   if (adminFailure instanceof LoopbackOnlyError)

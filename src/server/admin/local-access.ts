@@ -1,5 +1,6 @@
 import type { LocalAccess } from "../../admin/dashboard-host.ts";
 import { NO_ACCESS } from "../../admin/top-traffic.ts";
+import { isAnyAddress } from "../../config/resolve/resolve-client-ports.ts";
 import type { AuthId } from "../../core/auth/auth-scheme.ts";
 import { Perms } from "../../core/auth/perms.ts";
 import { Int64 } from "../../protocol/int64.ts";
@@ -22,6 +23,14 @@ export function localAccess(context: AdminContext, feed: RecentChanges): LocalAc
     ...sessions,
     isReadOnly: config.admin.dashboardMode === "readOnly",
     allowedHosts: config.admin.dashboardHosts,
+    clientPort() {
+      const isSecure = context.clientPort() === null;
+      const port = context.clientPort() ?? context.securePort();
+      const endpoint = context.endpoints().find((each) => each.isSecure === isSecure);
+      if (port === null || endpoint === undefined) return undefined;
+      const host = endpoint.host.split(",")[0]!;
+      return isAnyAddress(host) ? { port, isSecure } : { host, port, isSecure };
+    },
     changes(session, after, withValues) {
       const ids = idsOf(session);
       return ids && feed.read(ids, after, withValues, Int64.fromHex(session));

@@ -1,7 +1,10 @@
+import { hostname } from "node:os";
 import { dashboardCommand } from "../../admin/http/dashboard-commands.ts";
 import { MemberCalls } from "../../admin/http/member-calls.ts";
 import { type AdminServer, startAdminServer } from "../../admin/http/start-admin-server.ts";
 import type { Insights } from "../../admin/insights-source.ts";
+import { hostAndPort } from "../../base/hosts.ts";
+import { isAnyAddress } from "../../config/resolve/resolve-client-ports.ts";
 import { Int64 } from "../../protocol/int64.ts";
 import type { RunningAdmin } from "../clients/admin-endpoint.ts";
 import { loadedTrust } from "../observability/loaded-trust.ts";
@@ -53,6 +56,11 @@ export async function startAdmin(context: AdminContext): Promise<AdminServer & R
     stop();
     throw error;
   });
+  if (load !== undefined) {
+    const origin = hostAndPort(isAnyAddress(address) ? hostname() : address, server.port);
+    const url = `${config.admin.forcesHttps ? "https" : "http"}://${origin}/`;
+    ports.log.info({ url }, `The dashboard is at ${url}`);
+  }
   return {
     ...server,
     memberCalls,

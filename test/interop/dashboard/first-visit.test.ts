@@ -8,17 +8,15 @@ test("with default settings, a visitor sees the server's state, and signs in to 
   const port = await freePort();
   await using server = await startServerProcess("menagerie", {
     config: {
+      clientPortAddress: "127.0.0.1",
       "admin.enableServer": true,
       "admin.serverAddress": "127.0.0.1",
       "admin.serverPort": port,
       "history.admitAllClients": false,
     },
   });
-  const run = (line: string) =>
-    runMenagerie([...line.split(" "), "--server", server.address], {
-      readInput: async () => Buffer.from("s3cr3t\n"),
-    });
-  for (const line of ["init-admin root", "create /colour blue", "set /colour green"])
+  const run = (line: string) => runMenagerie([...line.split(" "), "--server", server.address]);
+  for (const line of ["create /colour blue", "set /colour green"])
     expect((await run(line)).code).toBe(0);
   const browser = await launchChromium();
   onTestFinished(() => browser.close());
@@ -26,6 +24,10 @@ test("with default settings, a visitor sees the server's state, and signs in to 
 
   await tab.go("overview", "Standalone, without replication");
   for (const route of ["live", "applications", "tree/colour"]) await tab.go(route, "Sign in to see znodes");
+  const command = tab.page.locator("main code", { hasText: "--server" });
+  const args = (await command.innerText()).replace("USER", "root").split(" ").slice(1);
+  expect(args).toEqual(["init-admin", "root", "--server", server.address]);
+  expect((await runMenagerie(args, { readInput: async () => Buffer.from("s3cr3t\n") })).code).toBe(0);
   await tab.signIn({ user: "root", password: "s3cr3t" });
   await tab.see("green");
   await tab.press("History");

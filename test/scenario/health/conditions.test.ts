@@ -139,6 +139,22 @@ it("the dashboard's probes are not among the top paths, but a client's are", asy
   expect((await dashboard.call("traffic")).paths.map(({ path }) => path)).toEqual(["/app"]);
 });
 
+it("a secret that only some servers have is a difference, and its value is neither shown nor compared", async () => {
+  const key = "DigestAuthenticationProvider.superDigest";
+  const [none, one, other] = [
+    await withAdmin({}),
+    await withAdmin({ [key]: "super:MTIzNDU2Nzg5MDEyMzQ1Njc4OTA=" }),
+    await withAdmin({ [key]: "super:YWJjZGVmZ2hpamtsbW5vcHFyc3Q=" }),
+  ];
+  const problemsOf = async (servers: (typeof none)[]) =>
+    (await examine(servers)).findings.find(({ id }) => id === "settings-differ")?.problems;
+  expect((await problemsOf([none, one]))?.map((text) => text.replace(/^\S+ /, ""))).toEqual([
+    `has ${key}=(not set).`,
+    `has ${key}=(a secret).`,
+  ]);
+  expect(await problemsOf([one, other])).toBeUndefined();
+});
+
 it("settings that differ only in their spelling or in a path are no finding", async () => {
   const servers = [
     await withAdmin({ "backup.interval": "60m", "backup.passwordFile": "/a", "backup.keep": "7" }),

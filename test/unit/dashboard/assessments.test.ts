@@ -213,9 +213,13 @@ test("only options on which members should agree are compared", () => {
   ]);
 });
 
+const SUPER_DIGEST = "DigestAuthenticationProvider.superDigest";
+
 test.each<[string, [string | null, string | null], [string | null, string | null], string[][]]>([
   ["maxClientCnxns", ["60", null], ["10", "file"], [["b has 10"], ["a has 60"]]],
   ["backup.interval", [null, null], ["1h", "file"], [["b has 1h"], ["a has no value"]]],
+  [SUPER_DIGEST, [null, null], ["***", "file"], [["b has a value"], ["a has no value"]]],
+  [SUPER_DIGEST, ["***", "file"], ["***", "file"], [[], []]],
   ["forceSync", ["yes", null], ["true", "file"], [[], []]],
   ["sslQuorum", ["false", null], ["true", "file"], [["b has true"], ["a has false"]]],
   ["quorumCnxnTimeoutMs", ["10000", null], ["20000", null], [[], []]],

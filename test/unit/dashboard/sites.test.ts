@@ -1,5 +1,6 @@
 import fastify from "fastify";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
+import { connectionFlagsOf } from "../../../dashboard-ui/values/commands.ts";
 import type { DashboardHost } from "../../../src/admin/dashboard-host.ts";
 import { valuePreviewOf } from "../../../src/admin/value-preview.ts";
 import { Client } from "../../../src/client/client.ts";
@@ -9,11 +10,13 @@ import { type DashboardUser, TOKEN_HEADER, type ZnodeChange } from "../../../src
 import { startDashboard } from "../../../src/dashboard/standalone.ts";
 import { WatchedChanges } from "../../../src/dashboard/tree/watched-changes.ts";
 import { EnsembleMonitor } from "../../../src/monitor/ensemble-monitor.ts";
+import type { Overview } from "../../../src/monitor/types.ts";
 import { zxidText } from "../../../src/protocol/zxid.ts";
 import { SILENT_LOG } from "../../../src/server/start-server.ts";
 import { dashboardHost } from "../../support/admin/http-parts.ts";
-import { actionWorld } from "../../support/clients/action-world.ts";
+import { actionWorld, lose } from "../../support/clients/action-world.ts";
 import { DashboardCaller } from "../../support/dashboard/api-caller.ts";
+import { scriptedMember, serving } from "../../support/monitor/scripted-member.ts";
 import type { Overrides } from "../../support/override.ts";
 import { CALLER } from "../../support/servers/server-parts.ts";
 
@@ -85,6 +88,40 @@ test("only the dashboards of other members are linked", async () => {
   expect((await post("overview")).body.match(/http:\/\/s[^"]*/g)).toEqual(["http://s0:1/"]);
 });
 
+test("a member without a known port is not examined, and one whose AdminServer fails is unreachable", async () => {
+  const members = [1, 2, 3].map((id) => ({
+    server_id: id,
+    host: "zk",
+    client_port: null,
+    is_self: id === 1,
+    admin_url: id === 2 ? null : `http://zk:${id}/commands`,
+  }));
+  const own = scriptedMember({ ...serving(), members: { members } });
+  const { post } = await embedded({
+    command: (name, serverId) => (serverId === undefined ? own.command(name) : lose()),
+  });
+  const overview = async (): Promise<Overview> => (await post("overview")).json().value;
+  await expect.poll(overview).toMatchObject({ findings: [{ title: "Server 3 is unreachable" }] });
+  const { gaps, roles } = await overview();
+  expect(gaps).toContainEqual(expect.stringMatching(/^Server 2, which may or may not serve.*memberUrls/));
+  expect(roles.map(({ member }) => member)).toEqual(["Server 1", "Server 3"]);
+});
+
+test.each([
+  [{ port: 2182, isSecure: false }, "--server zk1.example:2182"],
+  [{ host: "::1", port: 2281, isSecure: true }, "--server '[::1]:2281' --tls"],
+])("a command reaches the client port %j with %s", async (port, flags) => {
+  const members = [{ server_id: 1, host: "zk1.example", client_port: null, is_self: true }];
+  const command = async () => JSON.stringify({ members, error: "down" });
+  const { post } = await embedded({ command, clientPort: () => port });
+  expect(connectionFlagsOf((await post("overview")).json().value.members)).toBe(flags);
+});
+
+test("a visitor of the Rules page is told that it needs an administrator", async () => {
+  const { post } = await embedded({ trustsLocalCallers: false, admitsAnonymousReads: false });
+  expect((await post("rules")).json().error.message).toMatch(/^Only an administrator/);
+});
+
 describe("a standalone dashboard", () => {
   async function standalone() {
     const [host, port] = world.server.connectString.split(":");
@@ -107,6 +144,11 @@ describe("a standalone dashboard", () => {
     });
     return new DashboardCaller(running.port);
   }
+
+  test("names its own servers in the commands that it suggests", async () => {
+    const { members } = await (await standalone()).call("overview");
+    expect(connectionFlagsOf(members)).toBe(`--server ${world.server.connectString}`);
+  });
 
   test("uses an operator's credentials instead of its own", async () => {
     const path = await world.plant();

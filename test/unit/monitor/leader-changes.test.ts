@@ -112,7 +112,8 @@ test("the last election is dated by its winner, and the restart of a follower is
   const restarted = ours("follower", [1, "start"], [1, "election"], [3, "serving", { state: "following" }]);
   const { events } = await read(1, {}, restarted);
   expect(lastElection(events)).toMatchObject({
-    won: { member: "zk0", time: at(-30) },
+    winner: "zk0",
+    time: at(-30),
     cause: { text: "lost" },
   });
   expect(events.filter(({ member }) => member === "zk1").map(({ kind }) => kind)).toEqual([
@@ -129,5 +130,39 @@ test("an Apache leader that was unreachable has been elected only if its epoch i
   expect(lastElection((await read(1, serving("leader"))).events)).toBeUndefined();
   await read(1, DOWN);
   const { events } = await read(1, serving("leader", {}, 0x2_0000_0000));
-  expect(lastElection(events)?.won.member).toBe("zk0");
+  expect(lastElection(events)?.winner).toBe("zk0");
+});
+
+/** The events with which a server learns of its leader, and then serves. */
+const joining = (seconds: number, leader: number, state: string, epoch: number) =>
+  [
+    [seconds, "role", { text: `Server ${leader} is the leader; this server is ${state}` }],
+    [seconds + 1, "serving", { state, epoch }],
+  ] satisfies Parameters<typeof ours>[1][];
+
+test("a follower's events tell the last election whose winner has died", async () => {
+  const history = [
+    ...joining(-55, 0, "leading", 1),
+    ...joining(-40, 2, "following", 2),
+    ...joining(-29, 1, "following", 3),
+    ...joining(-9, 1, "following", 3),
+  ];
+  const { events, members } = await polled(ours("follower", ...history), { ...DOWN }, { ...DOWN })(0);
+  expect(lastElection(events, members)).toEqual({ winner: "zk1", time: at(-28), isTimeBound: true });
+});
+
+test("the winner's own event dates an election that its followers have recorded too", async () => {
+  const { events, members } = await polled(
+    ours("leader", ...joining(-31, 0, "leading", 4)),
+    ours("follower", ...joining(-9, 0, "following", 4)),
+  )(0);
+  expect(lastElection(events, members)).toEqual({ winner: "zk0", time: at(-30) });
+});
+
+test("an election that no server has recorded has no time", async () => {
+  const { events, members } = await polled(
+    ours("follower", ...joining(-31, 0, "leading", 4)),
+    serving("leader"),
+  )(0);
+  expect(lastElection(events, members)).toEqual({ winner: "zk1" });
 });

@@ -50,6 +50,8 @@ test("Apache's effective values take precedence over conf, and conf over propert
     ["readonlymode.enabled", "true", undefined, "file or -D flag"],
     ["znode.container.maxPerMinute", "5", undefined, "file or -D flag"],
     ["maxClientCnxns", "60", "60", "not reported"],
+    ["DigestAuthenticationProvider.superDigest", null, undefined, null],
+    ["SASLAuthenticationProvider.superPassword", null, undefined, null],
   ]);
 });
 
@@ -66,7 +68,7 @@ test.each([
     configuration: {},
     system_properties: { [`zookeeper.${key}`]: "x", "zookeeper.connection_throttle_tokens": "5" },
   };
-  expect((await read(script)).settings.map(({ value }) => value)).toEqual(["***", "5"]);
+  expect((await read(script)).settings.flatMap(({ value }) => value ?? [])).toEqual(["***", "5"]);
   expect([...(await readDetails(scriptedMember(script))).settings.keys()]).toEqual([
     "connection_throttle_tokens",
   ]);
@@ -131,5 +133,18 @@ test("members differ only in shared values that both report, whatever their spel
   expect(remarksOn("tickTime", ["1", "1", "2"], ["own"])[0]).toEqual([
     "own",
     "zk2 has 2. All members should agree.",
+  ]);
+});
+
+test("a superuser that only one of two Apache servers has is marked on both", async () => {
+  const key = "DigestAuthenticationProvider.superDigest";
+  const members = await Promise.all(
+    [{}, { [`zookeeper.${key}`]: "super:hash" }].map((system_properties) =>
+      read({ configuration: {}, system_properties }),
+    ),
+  );
+  expect(withRemarks(members).map(({ settings }) => settings.find((each) => each.key === key))).toMatchObject([
+    { value: null, remarks: [expect.stringContaining("has a value")] },
+    { value: "***", remarks: [expect.stringContaining("has no value")] },
   ]);
 });

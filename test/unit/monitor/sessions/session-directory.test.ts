@@ -240,6 +240,7 @@ test("a disconnected holder keeps its address and identity, and is listed first"
   expect((await directory.detail("0x3", ALL))!.waitsFor).toEqual([
     { path: "/l", session: "0x5", address: "host5" },
   ]);
+  expect((await directory.detail("0x3", ALL, view))!.waitsFor).toMatchObject([{ name: "ann" }]);
 });
 
 test("a session is in each election once, and its details omit what the viewer may not list", async () => {
