@@ -2,32 +2,27 @@ import { useSignal } from "@preact/signals";
 import { selectorOf, type TrafficClient } from "../../src/dashboard/shared/traffic-client.ts";
 import type { RuleStatus } from "../../src/protocol/rules.ts";
 import { call, failureOf } from "../state/api.ts";
+import { addBlock, type BlockRequest, type Outcome, othersIn } from "../state/blocks.ts";
 import { reloadAll } from "../state/use-poll.ts";
 import { about, isSigningIn, mayWrite } from "../state/visitor.ts";
 import { Badge } from "./layout.tsx";
 
-const BLOCK_MS = 3_600_000;
-
 type Block = Pick<RuleStatus, "id" | "rule">;
 
-/** What a click has done, for a notice on the page. */
-export interface Outcome {
-  readonly tone: "good" | "warn" | "bad";
-  readonly text: string;
-}
-
 /**
- * Shows whether a client is blocked. One click blocks it on all members for an hour, and another takes that back. A rule
- * with another selector may cover further clients, so only the Rules page removes it.
+ * Shows whether a client is blocked, and blocks it on all members for an hour, or takes that back. A rule with another
+ * selector may cover further clients, so only the Rules page removes it.
  *
  * @param props.blocks the rules that block the client now
+ * @param props.confirm opens the dialog for a block that covers more than its row
  */
 export function BlockButton(props: {
   target: TrafficClient;
   blocks: readonly Block[];
   report(outcome: Outcome): void;
+  confirm(request: BlockRequest): void;
 }) {
-  const { target, blocks, report } = props;
+  const { target, blocks, report, confirm } = props;
   const isBusy = useSignal(false);
   const selector = selectorOf(target);
   const own = blocks.filter(({ rule }) => rule === `${selector} block`);
@@ -36,8 +31,11 @@ export function BlockButton(props: {
     isSigningIn.value = !mayWrite.value;
     if (isSigningIn.value || isBusy.value) return;
     isBusy.value = true;
-    const change = own.length > 0 ? unblock(own, others) : block(selector);
-    report(await change.catch((error): Outcome => ({ tone: "bad", text: failureOf(error).message })));
+    await (own.length > 0 ? unblock(own, others) : addBlock(target)).then(report, (error) => {
+      const clients = othersIn(error);
+      if (clients === undefined) report({ tone: "bad", text: failureOf(error).message });
+      else confirm({ target, others: clients });
+    });
     isBusy.value = false;
     reloadAll();
   };
@@ -64,19 +62,6 @@ export function BlockButton(props: {
       )}
     </>
   );
-}
-
-async function block(selector: string): Promise<Outcome> {
-  const comment = "Blocked from the Traffic page";
-  const { id, warnings } = await call("addRule", {
-    rule: `${selector} block`,
-    expiresInMs: BLOCK_MS,
-    comment,
-  });
-  const text = [`Rule ${id} blocks ${selector} for one hour. Administrators are exempt.`, ...warnings].join(
-    " ",
-  );
-  return { tone: warnings.length > 0 ? "warn" : "good", text };
 }
 
 async function unblock(own: readonly Block[], others: readonly Block[]): Promise<Outcome> {

@@ -1,4 +1,5 @@
 import { useSignal } from "@preact/signals";
+import type { Responses } from "../../src/dashboard/shared/api.ts";
 import type { RuleStatus } from "../../src/protocol/rules.ts";
 import { Badge, Card, Page, Table } from "../components/layout.tsx";
 import { Text } from "../components/links.tsx";
@@ -19,8 +20,11 @@ export function RulesPage() {
   /** The text with which the dialog for a new rule has been opened. */
   const adding = useSignal<string | null>(null);
   const changing = useSignal<Change | null>(null);
-  /** The warnings about the rule that the visitor has just added. */
-  const lastWarnings = useSignal<readonly string[]>([]);
+  /** The rule that the visitor has just added. Its warnings are shown while it exists. */
+  const added = useSignal<Responses["addRule"] | null>(null);
+  const lastWarnings = polled.value?.rules.some(({ id }) => id === added.value?.id)
+    ? added.value!.warnings
+    : [];
   const addButton = (label: string, rule: string) =>
     mayWrite.value && (
       <button type="button" class={rule === "" ? "primary" : ""} onClick={() => (adding.value = rule)}>
@@ -36,7 +40,7 @@ export function RulesPage() {
       <Loaded polled={polled}>
         {({ rules, suggestions, warnings, countedOn }) => (
           <>
-            {[...new Set([...warnings, ...lastWarnings.value])].map((text) => (
+            {[...new Set([...warnings, ...lastWarnings])].map((text) => (
               <Notice key={text} tone="warn">
                 {text}
               </Notice>
@@ -57,7 +61,7 @@ export function RulesPage() {
                     <RuleRow
                       key={rule.znode ?? at}
                       rule={rule}
-                      onChange={(change) => ([changing.value, lastWarnings.value] = [change, []])}
+                      onChange={(change) => ([changing.value, added.value] = [change, null])}
                     />
                   ))}
                 </Table>
@@ -89,7 +93,7 @@ export function RulesPage() {
       {adding.value !== null && (
         <AddRuleDialog
           suggested={adding.value}
-          onAdded={(warnings) => (lastWarnings.value = warnings)}
+          onAdded={(rule) => (added.value = rule)}
           onClose={() => (adding.value = null)}
         />
       )}

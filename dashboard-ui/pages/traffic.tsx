@@ -6,15 +6,22 @@ import {
   type TrafficUsage,
   totalOf,
 } from "../../src/admin/top-traffic.ts";
-import { clientKeyOf } from "../../src/dashboard/shared/traffic-client.ts";
-import { BlockButton, type Outcome } from "../components/block-button.tsx";
+import type { Responses } from "../../src/dashboard/shared/api.ts";
+import {
+  clientKeyOf,
+  DASHBOARD_LABEL,
+  type TrafficClient,
+} from "../../src/dashboard/shared/traffic-client.ts";
+import { BlockButton } from "../components/block-button.tsx";
 import { Badge, Card, Facts, Page } from "../components/layout.tsx";
 import { Path, PathLink, SessionLink, Text } from "../components/links.tsx";
 import { SortedTable, sortedBy, type TableSort } from "../components/sorted-table.tsx";
 import { Empty, Loaded, Notice } from "../components/states.tsx";
 import { call } from "../state/api.ts";
+import type { BlockRequest, Outcome } from "../state/blocks.ts";
 import { usePoll } from "../state/use-poll.ts";
 import { bytes, count } from "../values/format.ts";
+import { BlockDialog } from "./dialogs/block.tsx";
 import { Problems, problemRate } from "./traffic-problems.tsx";
 
 const ROWS_MAX = 10;
@@ -30,6 +37,23 @@ export function TrafficPage() {
   const polled = usePoll(() => call("traffic"), 3000);
   const outcome = useSignal<Outcome | null>(null);
   const report = (latest: Outcome) => (outcome.value = latest);
+  const blocking = useSignal<BlockRequest | null>(null);
+  const blockButton = (
+    row: TrafficClient,
+    { names, blocks }: Pick<Responses["traffic"], "names" | "blocks">,
+  ) => {
+    // An administrator gets the blocks of every row, except for those that are exempt.
+    const own = blocks === undefined ? [] : blocks[clientKeyOf(row)];
+    if (own === undefined || names[row.session ?? ""] === DASHBOARD_LABEL) return null;
+    return (
+      <BlockButton
+        target={row}
+        blocks={own}
+        report={report}
+        confirm={(request) => (blocking.value = request)}
+      />
+    );
+  };
   return (
     <Page title="Traffic" note="The busiest clients and paths, averaged over the last minute">
       {outcome.value && (
@@ -62,7 +86,7 @@ export function TrafficPage() {
               view={(row, text) => (
                 <>
                   <SessionLink id={row.session} address={text} />
-                  <BlockButton target={row} blocks={blocks?.[clientKeyOf(row)] ?? []} report={report} />
+                  {blockButton(row, { names, blocks })}
                 </>
               )}
             />
@@ -80,13 +104,16 @@ export function TrafficPage() {
                 <>
                   <Text>{text}</Text>
                   <LimitMark client={row} limited={problems.limited} />
-                  <BlockButton target={row} blocks={blocks?.[clientKeyOf(row)] ?? []} report={report} />
+                  {blockButton(row, { names, blocks })}
                 </>
               )}
             />
           </>
         )}
       </Loaded>
+      {blocking.value && (
+        <BlockDialog {...blocking.value} report={report} onClose={() => (blocking.value = null)} />
+      )}
     </Page>
   );
 }

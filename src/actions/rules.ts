@@ -22,7 +22,8 @@ import { ActionError, tolerating } from "./action-error.ts";
 import { isWithin } from "./inspect.ts";
 import { absence } from "./walk/paced-walk.ts";
 
-const NEEDS_ADMINISTRATOR =
+/** Why a client may not read the rules. */
+export const NEEDS_ADMINISTRATOR =
   "Only an administrator may see and change the rules: a super user, or a login to which the ACL of / gives all " +
   "permissions. Log in as one, or create the first with `menagerie init-admin USER`.";
 const NEEDS_LEADER =
@@ -143,6 +144,7 @@ export function ruleWarnings(reports: readonly RulesReport[], id?: string): stri
     ...new Set(reports.flatMap(({ warnings }) => warnings)),
     ...unparsed(reports),
     ...unmatched(reports, id),
+    ...repeats(reports[0]!.rules, id),
     ...overlaps(reports[0]!.rules, id),
   ];
 }
@@ -171,6 +173,17 @@ function unmatched(reports: readonly RulesReport[], id: string | undefined): str
   const hint =
     scope === "identity" ? " A name has no wildcards, and a certificate's subject must be complete." : "";
   return [`Rule ${id} matches no connected client.${hint} Compare ${name} with \`menagerie sessions\`.`];
+}
+
+/** Somebody who removes one of two equal rules expects its effect to end. */
+function repeats(rules: readonly RuleStatus[], id: string | undefined): string[] {
+  const keyOf = ({ rule, source, reportOnly }: RuleStatus): string => `${!reportOnly} ${source ?? rule}`;
+  const own = rules.find((rule) => rule.id === id);
+  return rules
+    .filter((other) => own !== undefined && other !== own && keyOf(other) === keyOf(own))
+    .map(
+      (other) => `Rule ${id} is the same as rule ${other.id}. Each applies until it expires or is removed.`,
+    );
 }
 
 /** People expect a second restriction to grant access, but rules only take it away. */

@@ -3,25 +3,34 @@ import {
   currentRules,
   enforceRule,
   mergeReports,
+  NEEDS_ADMINISTRATOR,
   readWriters,
   ruleWarnings,
   storedRule,
   suggestRules,
 } from "../actions/rules.ts";
+import { TOP_ENTRIES_MAX } from "../admin/top-traffic.ts";
 import { wallMs } from "../base/real-time.ts";
 import { parseRule, RuleError } from "../core/access/rules/rule.ts";
 import { ignoreFailure, queryCommand } from "../monitor/commands.ts";
 import { isServing } from "../monitor/health-rules.ts";
+import { readTraffic } from "../monitor/read-traffic.ts";
 import { coverageWarning, membersWithoutRules } from "../monitor/rule-coverage.ts";
 import { LOCKOUT_ADVICE, lockouts, unknownClients } from "../monitor/rule-review.ts";
 import type { RulesReport, SubtreeWriters } from "../protocol/rules.ts";
 import { ARGUMENTS } from "./call-arguments.ts";
 import { CallRejectedError } from "./failure.ts";
 import type { PageCall } from "./services.ts";
+import { viewOf } from "./session-calls.ts";
 import type { Responses } from "./shared/api.ts";
+import type { TrafficClient } from "./shared/traffic-client.ts";
+import { alsoBlocked } from "./traffic-blocks.ts";
 
 /** The rules, with the counts and suggestions of all members that respond. */
 export async function readRulesPage(call: PageCall): Promise<Responses["rules"]> {
+  // The general advice for a visitor, admin.httpApi=readOnly, would not open this page.
+  if (call.operator === null && call.caller.needsLogin && call.caller.rejection === undefined)
+    throw new CallRejectedError("AUTHFAILED", NEEDS_ADMINISTRATOR);
   const client = await call.client();
   // This fails unless the visitor is an administrator, so it must come before the other members are asked.
   const report = await currentRules(client);
@@ -39,7 +48,7 @@ export async function readRulesPage(call: PageCall): Promise<Responses["rules"]>
 
 /** Adds a rule for the visitor. */
 export async function addRuleOfPage(call: PageCall): Promise<Responses["addRule"]> {
-  const { rule, mode, expiresInMs, comment, force } = call.validate(ARGUMENTS.addRule);
+  const { rule, mode, expiresInMs, comment, force, row, shown } = call.validate(ARGUMENTS.addRule);
   try {
     parseRule(rule);
   } catch (error) {
@@ -48,7 +57,9 @@ export async function addRuleOfPage(call: PageCall): Promise<Responses["addRule"
   }
   const client = await call.client();
   const text = rule.trim().replace(/\s+/g, " ");
-  const lockedOut = lockouts(text, (await currentRules(client)).rules);
+  const report = await currentRules(client);
+  if (row !== undefined) await rejectUnseenClients(call, text, row, shown, report);
+  const lockedOut = lockouts(text, report.rules);
   if (mode === "enforced" && !force) rejectLockouts(lockedOut);
   const id = await addRule(client, {
     rule: text,
@@ -76,6 +87,24 @@ export async function enforceRuleOfPage(call: PageCall): Promise<Responses["enfo
   const { rule, source, reportOnly } = storedRule(report, id);
   if (reportOnly && !force) rejectLockouts(lockouts(source ?? rule, report.rules));
   return enforceRule(client, id);
+}
+
+/**
+ * An address or an identity covers more than one row of the top clients, so its block needs a confirmation that has
+ * shown all further rows. The rejection lists those after its first line.
+ */
+async function rejectUnseenClients(
+  { ensemble, site, client }: PageCall,
+  text: string,
+  row: TrafficClient,
+  shown: readonly string[] | undefined,
+  { authorities }: RulesReport,
+): Promise<void> {
+  const monitors = await ensemble.monitors();
+  const traffic = await readTraffic(monitors, TOP_ENTRIES_MAX * monitors.length, await viewOf(site, client));
+  const others = alsoBlocked(parseRule(text), row, traffic.clients, authorities);
+  if (shown !== undefined && others.every((other) => shown.includes(other))) return;
+  throw new CallRejectedError("UNCONFIRMED", ["Confirm whom this rule also blocks:", ...others].join("\n"));
 }
 
 function rejectLockouts(lockedOut: readonly string[]): void {

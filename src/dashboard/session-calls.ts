@@ -9,6 +9,7 @@ import { pathAndAncestors } from "../protocol/path.ts";
 import { CallRejectedError } from "./failure.ts";
 import type { PageCall } from "./services.ts";
 import type { Responses } from "./shared/api.ts";
+import { DASHBOARD_LABEL } from "./shared/traffic-client.ts";
 import type { Caller, DashboardSite } from "./site.ts";
 import { blocksOf } from "./traffic-blocks.ts";
 import { readable } from "./tree/reads.ts";
@@ -76,7 +77,7 @@ export async function readNamedTraffic(call: PageCall): Promise<Responses["traff
       ? undefined
       : isReadable(traffic.paths.map(({ path }) => parent(path))).catch(() => new Set<string>()),
   ]);
-  for (const id of visitors.sessionIds()) names.set(id, "This dashboard");
+  for (const id of visitors.sessionIds()) names.set(id, DASHBOARD_LABEL);
   return {
     ...traffic,
     paths: traffic.paths.filter(({ path }) => allowed?.has(parent(path)) ?? true),

@@ -5,7 +5,7 @@ import type { RulesReport } from "../protocol/rules.ts";
 import type { Responses } from "./shared/api.ts";
 import { addressOf, clientKeyOf, loginsOf, type TrafficClient } from "./shared/traffic-client.ts";
 
-/** The stored rules that block each of these clients. */
+/** The stored rules that block each of these clients. Administrators are exempt, and have no entry. */
 export function blocksOf(
   clients: readonly TrafficClient[],
   { rules, authorities }: Pick<RulesReport, "rules" | "authorities">,
@@ -15,12 +15,30 @@ export function blocksOf(
     .map(({ id, rule }) => ({ id, rule, parsed: parseRule(rule) }));
   return Object.fromEntries(
     clients
-      .filter((client) => !loginsOf(client).some((login) => authorities.exempt.includes(login)))
+      .filter((client) => !isExempt(client, authorities))
       .map((client) => [
         clientKeyOf(client),
         blocks.filter(({ parsed }) => selects(parsed, client)).map(({ id, rule }) => ({ id, rule })),
       ]),
   );
+}
+
+/** The labels of those `clients` that a rule for one row of the top clients would also block. Each is one line. */
+export function alsoBlocked(
+  rule: Rule,
+  row: TrafficClient,
+  clients: readonly TrafficClient[],
+  authorities: RulesReport["authorities"],
+): string[] {
+  return clients
+    .filter((client) => clientKeyOf(client) !== clientKeyOf(row))
+    .filter((client) => selects(rule, client) && !isExempt(client, authorities))
+    .map(({ address, identity }) => `${address} ${identity.replaceAll("\n", "\\n")}`.trim())
+    .sort();
+}
+
+function isExempt(client: TrafficClient, { exempt }: RulesReport["authorities"]): boolean {
+  return loginsOf(client).some((login) => exempt.includes(login));
 }
 
 function selects({ scope, name }: Rule, client: TrafficClient): boolean {

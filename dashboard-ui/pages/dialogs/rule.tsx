@@ -1,5 +1,6 @@
 import { useSignal } from "@preact/signals";
 import { parseDuration } from "../../../src/base/duration.ts";
+import type { Responses } from "../../../src/dashboard/shared/api.ts";
 import type { RuleStatus } from "../../../src/protocol/rules.ts";
 import { Check, Field } from "../../components/controls.tsx";
 import { Dialog } from "../../components/dialog.tsx";
@@ -36,7 +37,7 @@ function useLockoutConsent(text: string) {
 /** Adds a rule. One that was suggested starts in report-only mode. */
 export function AddRuleDialog(props: {
   suggested: string;
-  onAdded(warnings: readonly string[]): void;
+  onAdded(rule: Responses["addRule"]): void;
   onClose(): void;
 }) {
   const { suggested, onAdded, onClose } = props;
@@ -53,10 +54,10 @@ export function AddRuleDialog(props: {
         `Expires after: enter a duration from 1s to ${EXPIRY_DAYS_MAX}d, such as 15m or 2h, or leave it empty.`,
       );
     const mode = isReportOnly.value ? "report-only" : "enforced";
-    const { warnings } = await consent.send((force) =>
+    const added = await consent.send((force) =>
       call("addRule", { rule: rule.value, mode, expiresInMs, comment: comment.value, force }),
     );
-    onAdded(warnings);
+    onAdded(added);
     return "close" as const;
   };
   return (

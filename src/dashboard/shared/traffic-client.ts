@@ -6,6 +6,9 @@ export interface TrafficClient extends ClientLabel {
   readonly session?: string | undefined;
 }
 
+/** The name of the dashboard's own sessions in the top lists. */
+export const DASHBOARD_LABEL = "This dashboard";
+
 /** Identifies a row of the top clients or the top sessions. */
 export function clientKeyOf({ session = "", address, identity }: TrafficClient): string {
   return `${session} ${address} ${identity}`;

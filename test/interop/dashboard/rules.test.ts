@@ -1,9 +1,13 @@
 import { expect, onTestFinished, test } from "vitest";
+import { removeRules } from "../../../src/actions/rules.ts";
+import { connect } from "../../../src/client/index.ts";
 import { runMenagerie } from "../../support/cli/run-menagerie.ts";
 import { launchChromium, NARROW, Tab } from "../../support/dashboard/browser.ts";
 import { DashboardFixture } from "../../support/dashboard/dashboard-fixture.ts";
+import { freePort } from "../../support/free-port.ts";
+import { startServerProcess } from "../../support/servers/server-process.ts";
 
-test("an administrator blocks a client with one click, and tries and enforces a suggested rule", async () => {
+test("an administrator blocks a client, and tries and enforces a suggested rule", async () => {
   await using fixture = await DashboardFixture.start("menagerie");
   const browser = await launchChromium();
   onTestFinished(() => browser.close());
@@ -25,7 +29,7 @@ test("an administrator blocks a client with one click, and tries and enforces a 
 
   await using tab = await Tab.open(browser, fixture.urlOf(1));
   await tab.go("rules", "Only an administrator");
-  expect(await tab.page.locator("main code").innerText()).toBe("menagerie init-admin USER");
+  await tab.see(`menagerie init-admin USER --server ${fixture.ensemble.member(1).address}`);
   await tab.signIn({ user: "root", password: "s3cr3t" });
   await tab.see("subtree /kafka write=digest:kafka:", "Suggestions");
   await tab.press("Try");
@@ -37,12 +41,15 @@ test("an administrator blocks a client with one click, and tries and enforces a 
 
   await tab.go("traffic");
   await tab.press("Block identity digest:<b>batch");
+  await tab.see("It covers no other client");
+  await tab.answer("Block");
   await tab.see("Rule 1 blocks identity digest:<b>batch for one hour");
   expect(await outcome()).toBe("NOAUTH");
   expect(await tab.violations()).toEqual([]);
   await tab.go("rules", "Blocked from the Traffic page");
   await tab.press("Add rule");
   await tab.answer("Add rule", { Rule: "identity digest:<b>batch block" });
+  await tab.see("Rule 2 is the same as rule 1");
   await tab.press("Add rule");
   await tab.answer("Add rule", { Rule: "identity digest:bacth block", "Expires after": "999999999999d" });
   await tab.see("from 1s to 3650d");
@@ -77,3 +84,50 @@ test("an administrator blocks a client with one click, and tries and enforces a 
   await tab.see("No rules");
   expect(tab.problems).toEqual([]);
 }, 240_000);
+
+test("the block of an address first names the other clients there, and again if one has appeared", async () => {
+  const port = await freePort();
+  await using server = await startServerProcess("menagerie", {
+    config: { "admin.enableServer": true, "admin.serverAddress": "127.0.0.1", "admin.serverPort": port },
+  });
+  await runMenagerie(["init-admin", "root", "--server", server.address], {
+    readInput: async () => Buffer.from("s3cr3t\n"),
+  });
+  const active = async (user?: string) => {
+    const client = await connect(server.address, user ? { auth: [{ scheme: "digest", auth: `${user}:s3cr3t` }] } : {});
+    await client.get("/");
+    return client;
+  };
+  await using _anonymous = await active();
+  await using batch = await active("batch");
+  await using root = await active("root");
+  const browser = await launchChromium();
+  onTestFinished(() => browser.close());
+  await using tab = await Tab.open(browser, `http://127.0.0.1:${port}/`);
+  await tab.go("tree");
+  await tab.signIn({ user: "root", password: "s3cr3t" });
+  await tab.go("traffic", "This dashboard");
+  await tab.see("digest:root", "Top clients");
+  expect(await tab.page.getByRole("row", { name: /digest:root|This dashboard/ }).getByRole("button").count()).toBe(0);
+
+  await tab.press("Block address 127.0.0.1");
+  await tab.see("It also blocks 1 other client");
+  const others = () => tab.page.getByRole("list", { name: "Other clients" }).getByRole("listitem").allInnerTexts();
+  expect([await others(), await tab.violations()]).toEqual([["127.0.0.1 digest:batch"], []]);
+  await using _billing = await active("billing");
+  await tab.answer("Block");
+  await tab.see("Nothing was blocked");
+  expect(await others()).toEqual(["127.0.0.1 digest:batch", "127.0.0.1 digest:billing"]);
+  await batch.get("/");
+  await tab.answer("Block");
+  await tab.see("Rule 0 blocks address 127.0.0.1");
+  await expect(batch.get("/")).rejects.toMatchObject({ code: "NOAUTH" });
+
+  await tab.go("rules");
+  await tab.press("Add rule");
+  await tab.answer("Add rule", { Rule: "identity digest:nobody block" });
+  await tab.see("Rule 1 matches no connected client");
+  await removeRules(root, ["0", "1"]);
+  await tab.see("No rules");
+  expect([await tab.page.getByText("Rule 1 matches").count(), tab.problems]).toEqual([0, []]);
+});

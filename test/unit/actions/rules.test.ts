@@ -197,7 +197,7 @@ test.each([
   [false, true],
 ])("a rule is unmatched only if it is on every member: %s, %s", (first, second) => {
   const reports = [first, second].map((selectsNothing) =>
-    reportOf([stored(1, { selectsNothing: selectsNothing || undefined }), stored(2)]),
+    reportOf([stored(1, { selectsNothing: selectsNothing || undefined }), stored(2, { rule: "other" })]),
   );
   expect(ruleWarnings(reports, "1")).toHaveLength(first && second ? 1 : 0);
   expect(mergeReports(reports)[0]!.selectsNothing ?? false).toBe(first && second);
@@ -239,6 +239,11 @@ test("the identities at one address are counted separately", () => {
     time: 1,
   }));
   expect(mergeReports([reportOf([stored(1, { clients })])])[0]!.clients).toEqual(clients);
+});
+
+test("a rule that repeats another in the same mode is pointed out", () => {
+  const rules = [stored(0), stored(1, { reportOnly: true }), stored(2, { rule: "other" }), stored(3)];
+  expect(ruleWarnings([reportOf(rules)], "3")).toEqual([expect.stringContaining("the same as rule 0.")]);
 });
 
 test("restrictions overlap however their paths are escaped", () => {

@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
-import { blocksOf } from "../../../src/dashboard/traffic-blocks.ts";
+import { parseRule } from "../../../src/core/access/rules/rule.ts";
+import { alsoBlocked, blocksOf } from "../../../src/dashboard/traffic-blocks.ts";
 import type { RuleStatus } from "../../../src/protocol/rules.ts";
 
 const BATCH = { session: "0x1f", address: "10.0.0.7", identity: "x509:CN=a,O=b,sasl:batch" };
@@ -26,4 +27,17 @@ test.each<[string, Partial<RuleStatus>, object, boolean]>([
     authorities: { exempt: ["digest:root"], managers: [] },
   });
   expect(Object.values(blocks!).flat()).toEqual(isBlocked ? [{ id: "3", rule }] : []);
+});
+
+test.each([
+  ["address 10.0.0.7", "", ["10.0.0.7 digest:a\\nb", "10.0.0.7 sasl:batch"]],
+  ["identity sasl:batch", "sasl:batch", ["10.0.0.8 sasl:batch"]],
+])("a block of %s for the row %j also covers %j", (selector, identity, expected) => {
+  const clients = [
+    ...["", "sasl:batch", "digest:root", "digest:a\nb"].map((each) => ({ address: "10.0.0.7", identity: each })),
+    { address: "10.0.0.8", identity: "sasl:batch" },
+  ];
+  const authorities = { exempt: ["digest:root"], managers: [] };
+  const row = { address: "10.0.0.7", identity };
+  expect(alsoBlocked(parseRule(`${selector} block`), row, clients, authorities)).toEqual(expected);
 });
