@@ -1,7 +1,8 @@
 import type { Browser } from "playwright-core";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
+import { digestAcl, op } from "../../../src/client/index.ts";
 import type { Overview } from "../../../src/monitor/types.ts";
-import { Semaphore } from "../../../src/recipes/index.ts";
+import { Lock, Semaphore } from "../../../src/recipes/index.ts";
 import { runMenagerie } from "../../support/cli/run-menagerie.ts";
 import { DashboardCaller } from "../../support/dashboard/api-caller.ts";
 import { launchChromium, Tab, TIMEOUT_MS } from "../../support/dashboard/browser.ts";
@@ -51,6 +52,52 @@ test("a semaphore's waiter waits for its holders", async () => {
   expect([p, q, r].map(stateOf)).toEqual(["blocks 1", "blocks 1", "waits for a lock"]);
 
   expect(tab.problems).toEqual([]);
+});
+
+test("a holder that does nothing is idle in spite of its renewals, and its waiter's page names it", async () => {
+  // The holder renews its lease every two seconds.
+  await using holder = await fixture.client({ name: "stuck worker", sessionTimeoutMs: 20_000 });
+  await using waiter = await fixture.client({ name: "next worker" });
+  await new Lock(holder, "/locks/stuck").acquire();
+  await waiter.create("/election");
+  await waiter.create("/election/n_", { mode: "ephemeral-sequential" });
+  await waiter.create("/locks/stuck/lock-", { mode: "ephemeral-sequential" });
+  await using tab = await Tab.open(browser, fixture.urlOf(1));
+  await tab.go("sessions", "stuck worker");
+  const cell = (name: string, column: string) =>
+    tab.page.getByRole("row", { name }).locator(`[data-label="${column}"]`).innerText();
+  await expect.poll(() => cell("stuck worker", "Idle"), WAIT).toMatch(/\b\d\d s$/);
+  expect(await cell("stuck worker", "Requests/s")).toBe("0");
+  expect(await tab.page.getByRole("row", { name: "next worker" }).innerText()).toMatch(/Leader\s*Waiting/);
+  await tab.go(`sessions/${waiter.session!.id}`);
+  await tab.see("stuck worker (127.0.0.1:", "Waiting for");
+});
+
+test("Live keeps its changes while a link is followed, but not for the next visitor", async () => {
+  await using zk = await fixture.client({ auth: [{ scheme: "digest", auth: "ann:s3cr3t" }] });
+  await zk.create("/kept", { acl: digestAcl("ann", "s3cr3t") });
+  await using tab = await Tab.open(browser, fixture.urlOf(1));
+  await tab.go("tree/kept", "Permission denied");
+  await tab.signIn({ user: "ann", password: "s3cr3t" });
+  await tab.go("live", "Pause");
+  await tab.page.getByLabel("Filter by path").fill("/kept");
+  await zk.set("/kept", "the first value");
+  await tab.see("the first value");
+  // These push the change out of the server's recent ones.
+  await zk.create("/noise");
+  for (const round of [1, 2, 3]) {
+    await zk.multi(Array.from({ length: 800 }, () => op.set("/noise", "")));
+    await zk.set("/kept", `round ${round}`);
+    await tab.see(`round ${round}`);
+  }
+  await tab.card("Changes").getByRole("link", { name: "/kept", exact: true }).first().click();
+  await tab.see("Content");
+  await zk.set("/kept", "meanwhile");
+  await tab.page.goBack();
+  await tab.see("meanwhile", "Changes");
+  expect(await tab.card("Changes").innerText()).toContain("the first value");
+  await tab.press("Sign out");
+  await tab.see("No change matches the filters");
 });
 
 test("a follower's restart is no election, leaves a gap on Live, and marks its changed option everywhere", async () => {

@@ -9,6 +9,7 @@ import { type Client, connect, digestAcl, op } from "../../../src/client/index.t
 import { readPage } from "../../docs/commands/pages.ts";
 import { directoryWith } from "../../support/cli/directories.ts";
 import { launchChromium, Tab } from "../../support/dashboard/browser.ts";
+import { DashboardFixture } from "../../support/dashboard/dashboard-fixture.ts";
 import { freePort } from "../../support/free-port.ts";
 import { RunningProgram } from "../../support/processes/running-program.ts";
 import { TestCa } from "../../support/security/test-ca.ts";
@@ -172,4 +173,18 @@ describe.each(["guide", "defaults"] as const)("behind nginx with the %s", (proxy
     await tab.see("The import is complete");
     expect(value.equals((await zk.get(`${path}/large`)).data!)).toBe(true);
   });
+});
+
+test("a page that has lost its server links to the other members, unless that would leave the proxy's HTTPS", async () => {
+  await using fixture = await DashboardFixture.start("menagerie", { config: { "admin.dashboardHosts": HOST } });
+  const secure = await openThrough("guide", fixture.adminPorts[0]!);
+  const plain = await openThrough("defaults", fixture.adminPorts[0]!);
+  for (const tab of [secure, plain]) await tab.go("overview", "Server 3");
+  await fixture.ensemble.kill(1);
+  for (const tab of [secure, plain]) await tab.see("Last seen as");
+  await secure.see("Connection lost");
+  expect(await secure.page.locator("a[href^=http]").count()).toBe(0);
+  await plain.page.getByRole("alert").getByRole("link", { name: "Server 2" }).click();
+  await plain.see("Server 1 is unreachable", "Health");
+  expect(plain.page.url()).toBe(`${fixture.urlOf(2)}#/overview`);
 });

@@ -18,9 +18,11 @@ export class DashboardFixture implements AsyncDisposable {
     this.adminPorts = adminPorts;
   }
 
+  /** @param kinds one for all members, or one for each */
   static async start(
-    kind: ServerKind,
+    kinds: ServerKind | readonly ServerKind[],
     options: Partial<EnsembleProcessesOptions> = {},
+    ledBy?: number,
   ): Promise<DashboardFixture> {
     const ports = [await freePort(), await freePort(), await freePort()];
     const urls = ports.map((port, index) => `${index + 1}=http://127.0.0.1:${port}`).join(",");
@@ -30,12 +32,15 @@ export class DashboardFixture implements AsyncDisposable {
       initLimit: 60,
       "admin.enableServer": true,
       "admin.serverAddress": "127.0.0.1",
-      ...(kind === "menagerie" ? { "admin.memberUrls": urls, "admin.trustLocalCallers": true } : {}),
       ...options.config,
     };
-    const members = ports.map((port) => ({ kind, config: { "admin.serverPort": port } }));
+    const ours = { "admin.memberUrls": urls, "admin.trustLocalCallers": true, ...options.config };
+    const members = ports.map((port, index) => {
+      const kind = typeof kinds === "string" ? kinds : kinds[index]!;
+      return { kind, config: { ...(kind === "menagerie" && ours), "admin.serverPort": port } };
+    });
     const fixture = new DashboardFixture(
-      await EnsembleProcesses.start({ ...options, members, config }),
+      await EnsembleProcesses.start({ ...options, members, config }, ledBy),
       ports,
     );
     for (const sid of [1, 2, 3])
