@@ -13,6 +13,7 @@ describe("a sample of the recovery matrix", { timeout: 60_000 }, () => {
     ["intact,old-log-deleted,old-log-deleted/together", 3],
     ["intact,old-log-shortened,old-log-shortened/together", 3],
     ["intact,wiped-no-autocreate,intact/late", 3],
+    ["wiped,wiped-no-autocreate,torn/swap", 3],
     ["wiped,torn,last-log-shortened/together", 3],
     ["flipped,wiped,wiped/manual", 0],
     ["lagging,wiped,intact/late-after-write", 3],
