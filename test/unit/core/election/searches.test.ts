@@ -83,7 +83,7 @@ describe("a round", () => {
       [vote(2), vote(1), vote(2, { zxid: 9 }), vote(2, { peerEpoch: 0 })].map((each) =>
         new ElectionRound(self, 1).count(2, each),
       ),
-    ).toEqual(["proposal", "nothing", "nothing", "nothing"]);
+    ).toEqual(["proposal", "nothing", "beaten", "beaten"]);
   });
 
   test("loses its quorum when a backer follows a worse candidate", () => {
@@ -153,6 +153,15 @@ test("a server that abstains notes that a voter still follows it, until its next
   expect(election.isStillFollowed).toBe(true);
   election.start(self, 0);
   expect(election.isStillFollowed).toBe(false);
+});
+
+test("a server that abstains repeats that to a candidate for which it may not vote", () => {
+  const { election, receive } = start(selfOf(undefined, { lastZxid: ZXID_NONE }));
+  election.take();
+  receive(2, vote(2, { electionEpoch: 5 }));
+  receive(3, vote(2, { electionEpoch: 5 }));
+  const sent = election.take().send.map(({ to, payload }) => [to, decodeNotification(payload).zxid]);
+  expect(sent).toEqual([[2, ZXID_NONE]]);
 });
 
 describe("a search", () => {
