@@ -19,6 +19,8 @@ export class SocketRelay {
   readonly #timer: Pick<Timer, "soon">;
   readonly #admission: Pick<ConnectionAdmission, "round"> | undefined;
   readonly #sockets = new Map<number, RelayedSocket>();
+  /** The sockets whose marked output has not all been reported as written. */
+  readonly #lagging = new Set<RelayedSocket>();
   readonly #bodies = new ReceivedBodies();
 
   constructor(channel: Channel, timer: Pick<Timer, "soon">, admission?: Pick<ConnectionAdmission, "round">) {
@@ -38,11 +40,32 @@ export class SocketRelay {
 
   handle(kind: number, id: number, payload: Buffer): void {
     if (kind === Command.store) this.#bodies.store(id, payload);
-    else if (kind === Command.probe) this.#probe();
+    else if (kind === Command.probe) {
+      this.#reportProgress();
+      this.#probe();
+    }
     // The socket may have closed while the command was on its way.
     else if (kind === Command.writeStored)
       this.#sockets.get(id)?.handle(Command.write, this.#bodies.framesOf(payload));
+    else if (kind === Command.mark) this.#mark(id);
     else this.#sockets.get(id)?.handle(kind, payload);
+  }
+
+  #mark(id: number): void {
+    const socket = this.#sockets.get(id);
+    socket?.mark();
+    if (socket?.isLagging) this.#lagging.add(socket);
+  }
+
+  /**
+   * No event shows that a part of a socket's output has been written, so each probe reports it. If it were reported only
+   * with the next mark, the main thread would take old progress for a sign of life of a client that has frozen since.
+   */
+  #reportProgress(): void {
+    for (const socket of this.#lagging) {
+      socket.reportWritten();
+      if (!socket.isLagging) this.#lagging.delete(socket);
+    }
   }
 
   /** Sockets are read between two callbacks of the timer, and an end is seen one read after the bytes before it. */
@@ -83,7 +106,7 @@ class RelayedSocket {
     let problem = "";
     socket.on("error", ({ message }) => void (problem = message));
     socket.on("end", () => this.#report(Report.ended));
-    socket.on("drain", () => this.#reportWritten());
+    socket.on("drain", () => this.reportWritten());
     socket.on("close", () => {
       this.#report(Report.closed, Buffer.from(problem));
       this.#isClosed = true;
@@ -91,15 +114,22 @@ class RelayedSocket {
     });
   }
 
+  get isLagging(): boolean {
+    return this.#reportedBytes < this.#markedBytes && !this.#socket.destroyed;
+  }
+
+  /** The main thread wants a report on all output so far. */
+  mark(): void {
+    this.#markedBytes = this.#sentBytes;
+    this.reportWritten();
+  }
+
   handle(kind: number, payload: Buffer): void {
     const socket = this.#socket;
     if (socket.destroyed) return;
     if (kind === Command.write || kind === Command.writeUnframed)
       this.#write(payload, kind === Command.write);
-    else if (kind === Command.mark) {
-      this.#markedBytes = this.#sentBytes;
-      this.#reportWritten();
-    } else if (kind === Command.taken) {
+    else if (kind === Command.taken) {
       this.#untakenBytes -= decode<number>(payload);
       invariant(this.#untakenBytes >= 0, "the main thread has taken more than was read");
       this.#updateReading();
@@ -119,11 +149,11 @@ class RelayedSocket {
   }
 
   /** A socket emits no `drain` for a small rest. That counts as written, or the main thread would wait for it for ever. */
-  #reportWritten(): void {
-    const { writableLength } = this.#socket;
+  reportWritten(): void {
+    const { writableLength, destroyed } = this.#socket;
     const pendingBytes = writableLength > UNCOUNTED_BYTES_MAX ? writableLength : 0;
     const bytes = Math.min(this.#markedBytes, this.#sentBytes - pendingBytes);
-    if (bytes <= this.#reportedBytes || this.#isClosed) return;
+    if (bytes <= this.#reportedBytes || destroyed || this.#isClosed) return;
     this.#reportedBytes = bytes;
     this.#channel.sendValue(Report.written, this.#id, bytes);
   }

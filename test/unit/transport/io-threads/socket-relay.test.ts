@@ -54,6 +54,24 @@ describe("on the thread", () => {
     ]);
   });
 
+  test("a probe reports how far a blocked output has got, so that the next mark reports no old progress", () => {
+    const { socket, send, command } = relayed();
+    const reportsOf = (kind: number) => {
+      send.mockClear();
+      command(kind);
+      return send.mock.calls;
+    };
+    for (const _ of [0, 1]) command(Command.write, LARGE);
+    socket.writableLength = 2 * LARGE.length;
+    expect(reportsOf(Command.mark)).toEqual([]);
+    socket.writableLength = LARGE.length;
+    expect([Command.probe, Command.probe, Command.mark].map(reportsOf)).toEqual([
+      [[Report.written, 1, LARGE.length]],
+      [],
+      [],
+    ]);
+  });
+
   test("an ending socket is not reset, and its close is its last report", () => {
     const { socket, send, command } = relayed();
     for (const kind of [Command.end, Command.resetAndDestroy, Command.destroySoon]) command(kind);
