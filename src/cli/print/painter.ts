@@ -1,4 +1,4 @@
-import picocolors from "picocolors";
+import { styleText } from "node:util";
 import type { Variables } from "../installation/script-environment.ts";
 
 /** Functions that colour text, or return it unchanged if colours are off. */
@@ -20,6 +20,18 @@ export interface Painter {
 export function painter(isTerminal: boolean, variables: Variables): Painter {
   const isForced = Boolean(variables.FORCE_COLOR) && variables.FORCE_COLOR !== "0";
   const isColored = !variables.NO_COLOR && (isForced || (isTerminal && variables.TERM !== "dumb"));
-  const { dim, bold, red, green, yellow, cyan } = picocolors.createColors(isColored);
-  return { isTerminal, isColored, dim, bold, red, green, yellow, cyan };
+  const paint =
+    (style: Parameters<typeof styleText>[0]) =>
+    (text: string): string =>
+      isColored ? styleText(style, text, { validateStream: false }) : text;
+  return {
+    isTerminal,
+    isColored,
+    dim: paint("dim"),
+    bold: paint("bold"),
+    red: paint("red"),
+    green: paint("green"),
+    yellow: paint("yellow"),
+    cyan: paint("cyan"),
+  };
 }

@@ -1,5 +1,5 @@
 import { emitKeypressEvents, type Key } from "node:readline";
-import colors from "picocolors";
+import { styleText } from "node:util";
 import { sleep } from "../../base/real-time.ts";
 import type { TopSample } from "./sampler.ts";
 import { type Line, ORDERS, screenOf, type View } from "./screen.ts";
@@ -74,13 +74,13 @@ export class LiveView {
     const keys = `q quit  s sort (${this.#order})  p ${this.#isPaused ? "resume (PAUSED)" : "pause"}  arrows scroll`;
     const texts = [
       ...Array.from({ length: rows }, (_, at) => painted(lines[at], columns)),
-      colors.dim(keys.slice(0, columns)),
+      styleText("dim", keys.slice(0, columns)),
     ];
     process.stdout.write(HOME + texts.map((text) => CLEAR_LINE + text).join("\r\n"));
   }
 }
 
 function painted(line: Line | undefined, columns: number): string {
-  if (line?.style === "heading") return colors.inverse(line.text.padEnd(columns));
-  return line?.style === "alert" ? colors.red(line.text) : (line?.text ?? "");
+  if (line?.style === "heading") return styleText("inverse", line.text.padEnd(columns));
+  return line?.style === "alert" ? styleText("red", line.text) : (line?.text ?? "");
 }
