@@ -1,26 +1,16 @@
 import { createHash } from "node:crypto";
 import { readdir, readFile } from "node:fs/promises";
-import { join } from "node:path";
+import { delimiter, join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { transform } from "esbuild";
-import { afterAll, beforeAll, expect, inject, test } from "vitest";
+import { afterAll, beforeAll, describe, expect, inject, test } from "vitest";
+import { installCached } from "../../scripts/install-cached.mjs";
 import { RunningProgram } from "../support/processes/running-program.ts";
 import { Project } from "./support/project.ts";
 import { environment, run } from "./support/run.ts";
 
 const { clone, nodes, tarball } = inject("place");
 const place = { node: nodes.newest };
-
-let project: Project;
-let messages: string;
-
-beforeAll(async () => {
-  project = await Project.create();
-  messages = await project.install(`git+${pathToFileURL(clone)}`, nodes.newest);
-});
-afterAll(async () => {
-  await project.remove();
-});
 
 /** Name and hash of each file below a directory. */
 async function contents(directory: string): Promise<string[]> {
@@ -36,6 +26,26 @@ async function contents(directory: string): Promise<string[]> {
   });
   return (await Promise.all(lines)).sort();
 }
+
+// npm 12 refuses git URLs by default.
+describe.each(["11.21.3", "12.2.3"])("with npm %s", (version) => {
+  let project: Project;
+  let messages: string;
+  let shell: (command: string) => Promise<string>;
+
+  beforeAll(async () => {
+    project = await Project.create();
+    const npm = join(installCached(`npm-${version}`, { npm: version }), "node_modules/.bin");
+    const env = { PATH: `${npm}${delimiter}${environment(place).PATH}` };
+    shell = (command) => run("sh", ["-ec", command], { cwd: project.directory, env });
+    expect((await shell("npm --version")).trim()).toBe(version);
+    const readme = await readFile(join(clone, "README.md"), "utf8");
+    const commands = readme.match(/(?<=`)npm [^`]*(allow-git|git\+URL)[^`]*/g)!.join("\n");
+    messages = await shell(commands.replace("git+URL", `git+${pathToFileURL(clone)}`));
+  });
+  afterAll(async () => {
+    await project.remove();
+  });
 
 test("a git URL installs the same files as the tarball, without warnings", async () => {
   expect(messages.trim()).toMatch(/^added 1 package in .*$/);
@@ -70,4 +80,9 @@ test("its programs serve, and the first example of the manual and the shell talk
   );
   const script = join(cwd, "node_modules/menagerie/bin/zkCli.sh");
   expect(await run(script, ["-server", address, "ls", "/"], { cwd, ...place })).toContain("[zookeeper]");
+});
+
+test("the project can be installed again from its lock file", async () => {
+  expect((await shell("npm ci")).trim()).toMatch(/^added 1 package in .*$/);
+});
 });
