@@ -100,8 +100,7 @@ describe("menagerie certs", () => {
     run("renew", ["alice"]);
     for (const name of readdirSync(directory, { recursive: true }) as string[]) {
       const { mode } = statSync(join(directory, name));
-      expect(name).toEqual(name);
-      expect((mode & 0o077).toString(8)).toBe("0");
+      expect({ name, ofOthers: mode & 0o077 }).toEqual({ name, ofOthers: 0 });
     }
   });
 
