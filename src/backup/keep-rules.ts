@@ -28,36 +28,61 @@ export interface RestoredRules {
  */
 export function keepRules(current: DataTree, restored: DataTree): RestoredRules {
   keepAdministrators(current, restored);
-  const kept = readStoredRules(current);
   const saved = readStoredRules(restored);
-  const parent = current.lookup(RULES_PATH);
-  const savedParent = restored.lookup(RULES_PATH);
-  if (parent === NO_NODE) return { kept, added: saved, returned: [], omitted: [] };
-  // The time of an ensemble's first rule identifies it, because no restore changes that.
-  const firstMs = savedParent === NO_NODE ? current.ctime(parent) : restored.ctime(savedParent);
-  const others = saved.filter(
-    ({ stored }) => !kept.some((each) => JSON.stringify(each.stored) === JSON.stringify(stored)),
-  );
-  const [added, removed] = firstMs === current.ctime(parent) ? [[], others] : [others, []];
-  // Removing the rule of a deleted subtree was no decision to publish its data, unless another rule has taken over.
+  if (current.lookup(RULES_PATH) === NO_NODE) return { kept: [], added: saved, returned: [], omitted: [] };
+  const rules = compareRules(current, restored, saved);
+  if (restored.lookup(RULES_PATH) === NO_NODE) copyParentOfRules(current, restored);
+  replaceRules(current, restored, saved, rules);
+  return rules;
+}
+
+/** Decides which of the backup's rules, `saved`, stay beside the present ones. */
+function compareRules(current: DataTree, restored: DataTree, saved: readonly RuleZnode[]): RestoredRules {
+  const kept = readStoredRules(current);
+  const keptTexts = new Set(kept.map(({ stored }) => JSON.stringify(stored)));
+  const onlyInBackup = saved.filter(({ stored }) => !keptTexts.has(JSON.stringify(stored)));
+  if (firstRuleMs(restored) !== firstRuleMs(current))
+    return { kept, added: onlyInBackup, returned: [], omitted: [] };
+
+  // This ensemble has removed those rules since the backup. Removing the rule of a deleted subtree was no decision to
+  // publish its data, so that rule returns with the subtree, unless another rule has taken over.
+  const isSubtreeRestored = (path: string): boolean =>
+    current.lookup(path) === NO_NODE && restored.lookup(path) !== NO_NODE;
+  const isRestricted = (path: string): boolean =>
+    kept.some((each) => restrictsReads(each) && each.rule!.name === path);
   const returns = (znode: RuleZnode): boolean =>
-    restrictsReads(znode) &&
-    current.lookup(znode.rule!.name) === NO_NODE &&
-    restored.lookup(znode.rule!.name) !== NO_NODE &&
-    !kept.some((each) => restrictsReads(each) && each.rule!.name === znode.rule!.name);
-  const returned = removed.filter(returns);
-  const next = current.cversion(parent);
-  const copies = [
-    { ...copyOf(current, RULES_PATH, restored.cversion(restored.lookup(CONFIG_PATH)) || 1), time: firstMs },
-    ...kept.map(({ path }) => copyOf(current, path, next)),
-    ...[...added, ...returned].map(({ path }, at) => ({
-      ...copyOf(restored, path, next + at + 1),
-      path: childOf(RULES_PATH, RULE_PREFIX + sequenceSuffix(next + at)),
-    })),
-  ];
+    restrictsReads(znode) && isSubtreeRestored(znode.rule!.name) && !isRestricted(znode.rule!.name);
+  const omitted = onlyInBackup.filter((znode) => !returns(znode));
+  return { kept, added: [], returned: onlyInBackup.filter(returns), omitted };
+}
+
+/** The time of an ensemble's first rule identifies the ensemble, because no restore changes it. */
+function firstRuleMs(tree: DataTree): number | undefined {
+  const parent = tree.lookup(RULES_PATH);
+  return parent === NO_NODE ? undefined : tree.ctime(parent);
+}
+
+function copyParentOfRules(current: DataTree, restored: DataTree): void {
+  const parentCVersion = restored.cversion(restored.lookup(CONFIG_PATH)) || 1;
+  const { time, ...body } = copyOf(current, RULES_PATH, parentCVersion);
+  apply(restored, body, time);
+}
+
+/** The present rules keep their numbers. Those from the backup get the next free ones. */
+function replaceRules(
+  current: DataTree,
+  restored: DataTree,
+  saved: readonly RuleZnode[],
+  { kept, added, returned }: RestoredRules,
+): void {
+  const next = current.cversion(current.lookup(RULES_PATH));
+  const present = kept.map(({ path }) => copyOf(current, path, next));
+  const renumbered = [...added, ...returned].map(({ path }, at) => ({
+    ...copyOf(restored, path, next + at + 1),
+    path: childOf(RULES_PATH, RULE_PREFIX + sequenceSuffix(next + at)),
+  }));
   for (const { path } of saved) apply(restored, { type: OpCode.delete, path });
-  for (const { time, ...body } of copies.slice(savedParent === NO_NODE ? 0 : 1)) apply(restored, body, time);
-  return { kept, added, returned, omitted: removed.filter((each) => !returned.includes(each)) };
+  for (const { time, ...body } of [...present, ...renumbered]) apply(restored, body, time);
 }
 
 function restrictsReads({ rule, stored }: RuleZnode): boolean {

@@ -6,23 +6,24 @@ const WORKING_MS = 600_000;
 
 /**
  * Decides how long a partition's handler must run to show that it has recovered. One that waits for a timeout looks
- * healthy until it fails, so it must outlast its earlier failures.
+ * healthy until it fails, so it must run twice as long as the failed runs before it.
  */
 export class Recovery {
   #proofMs = 0;
-  /** A failure within this time continues the series of failures. */
-  #repeatMs = 0;
+  /** A run that fails within this time continues the series of failures. Any other one begins a new series. */
+  #seriesMs = 0;
 
   get proofMs(): number {
     return Math.max(this.#proofMs, PROOF_MS_MIN);
   }
 
   failedAfter(lastedMs: number): void {
-    const twiceMs = lastedMs < WORKING_MS ? 2 * lastedMs : 0;
-    const isRepeat = lastedMs < Math.min(this.#repeatMs, WORKING_MS);
-    this.#proofMs = isRepeat
-      ? Math.min(Math.max(this.#proofMs, twiceMs), WORKING_MS)
-      : Math.min(twiceMs, FIRST_PROOF_MS_MAX);
-    this.#repeatMs = Math.max(twiceMs, this.#proofMs, FIRST_PROOF_MS_MAX);
+    const hasWorked = lastedMs >= WORKING_MS;
+    // A run that has worked reveals no timeout.
+    const neededMs = hasWorked ? 0 : Math.min(2 * lastedMs, WORKING_MS);
+    const continuesSeries = lastedMs < this.#seriesMs;
+    if (continuesSeries) this.#proofMs = Math.max(this.#proofMs, neededMs);
+    else this.#proofMs = Math.min(neededMs, FIRST_PROOF_MS_MAX);
+    this.#seriesMs = Math.max(neededMs, this.#proofMs, FIRST_PROOF_MS_MAX);
   }
 }
