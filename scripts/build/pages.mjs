@@ -5,6 +5,8 @@ import { rolldown } from "rolldown";
 import { rejectUnresolved } from "../bundle-options.mjs";
 
 const BROWSERS = ["chrome123", "firefox121", "safari17.5"];
+/** Node.js has these methods and those browsers do not. The pages share modules with the server, and get no polyfills. */
+const NEWER_METHODS = /\.(getOrInsert(Computed)?|toHex|toBase64)\(/;
 
 /** The name, in `dist/vendor`, of the module that takes the place of `src/dashboard/built-pages.ts`. */
 export const PAGES_MODULE = "dashboard-pages";
@@ -35,7 +37,11 @@ export async function buildPages(root, out) {
   });
   const files = Object.fromEntries(outputFiles.map(({ path, text }) => [basename(path), text]));
   const chunks = (await Promise.all([buildScripts(root), buildWorker(root)])).flat();
-  for (const { fileName, code } of chunks) files[fileName] = code;
+  for (const { fileName, code } of chunks) {
+    const [call] = NEWER_METHODS.exec(code) ?? [];
+    if (call) throw new Error(`the dashboard's ${fileName} calls ${call}), which its oldest browsers lack`);
+    files[fileName] = code;
+  }
   await mkdir(join(out, "vendor"), { recursive: true });
   await writeFile(
     join(out, `vendor/${PAGES_MODULE}.cjs`),

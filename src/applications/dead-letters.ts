@@ -143,7 +143,5 @@ async function readFailures(
 
 export function dataFields(data: Uint8Array | undefined): Pick<DeadLetterRow, "data" | "dataBase64"> {
   if (data === undefined) return {};
-  return isUtf8(data)
-    ? { data: bufferOf(data).toString() }
-    : { dataBase64: bufferOf(data).toString("base64") };
+  return isUtf8(data) ? { data: bufferOf(data).toString() } : { dataBase64: data.toBase64() };
 }

@@ -97,7 +97,7 @@ export function formatGauges({
   const byLabels = new Map<string, Application[]>();
   for (const application of applications) {
     const labels = `{${labelsOf(application)}}`;
-    byLabels.set(labels, [...(byLabels.get(labels) ?? []), application]);
+    byLabels.getOrInsert(labels, []).push(application);
   }
   const lines = [
     family(

@@ -17,7 +17,7 @@ export function markRestore(disk: Disk, dataDir: string, timeMs: number): Promis
 /** Identifies the last restore. The content is not parsed, and an unreadable file must not prevent a backup. */
 export async function lastRestore(disk: Disk, dataDir: string): Promise<Pick<Checkpoint, "restoreId">> {
   try {
-    return { restoreId: Buffer.from(checksum(await disk.readFile(pathIn(dataDir, NAME)))).toString("hex") };
+    return { restoreId: checksum(await disk.readFile(pathIn(dataDir, NAME))).toHex() };
   } catch (error) {
     if (error instanceof DiskError) return {};
     throw error;

@@ -1,4 +1,3 @@
-import { Buffer } from "node:buffer";
 import type { Rng } from "../base/ports.ts";
 import { epochOf } from "../protocol/zxid.ts";
 import { type BackupArchive, isPartial, type Part } from "./backup-archive.ts";
@@ -108,7 +107,7 @@ export async function takeBackup(
     }
   }
   if (!isForced && now.damage === undefined) await runIn(own ?? branches[0]).requireCommonOrigin(now);
-  return addTo({ id: Buffer.from(rng.bytes(4)).toString("hex"), catalog: [] });
+  return addTo({ id: rng.bytes(4).toHex(), catalog: [] });
 }
 
 /** The branch that a source has written. The names of its servers decide, and where they cannot, its log. */

@@ -16,8 +16,7 @@ type PageFile = Awaited<ReturnType<typeof loadFile>>;
 export function addPageRoutes(app: FastifyInstance): void {
   const loaded = new Map<string, Promise<PageFile>>();
   const send = async (name: string, type: string, request: FastifyRequest, reply: FastifyReply) => {
-    if (!loaded.has(name)) loaded.set(name, loadFile(name));
-    const file = await loaded.get(name);
+    const file = await loaded.getOrInsertComputed(name, () => loadFile(name));
     if (file === undefined) {
       loaded.delete(name);
       return reply

@@ -19,7 +19,7 @@ export interface LeaseState extends ApiLease {
 /** Describes the session of a client as a lease. */
 export function leaseOf(client: Client): ApiLease {
   const { id, password, timeoutMs } = client.session!;
-  const lease = `${id}-${Buffer.from(password).toString("hex")}-${timeoutMs}`;
+  const lease = `${id}-${password.toHex()}-${timeoutMs}`;
   return { lease, session: String(id), ttlMs: timeoutMs };
 }
 

@@ -131,12 +131,8 @@ async function withSocketPath(
     await (Buffer.byteLength(path) > SOCKET_PATH_MAX ? withShortLink(directory, name, use) : use(path));
     return;
   }
-  const handle = await fs.promises.open(directory, "r");
-  try {
-    await use(`/proc/self/fd/${handle.fd}/${name}`);
-  } finally {
-    await handle.close();
-  }
+  await using handle = await fs.promises.open(directory, "r");
+  await use(`/proc/self/fd/${handle.fd}/${name}`);
 }
 
 /** Reaches a socket through a temporary link to its directory. The link is in /tmp, because macOS's TMPDIR is long. */

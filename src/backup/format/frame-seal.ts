@@ -48,8 +48,7 @@ export class BackupPassword {
   async partKey(salt: Buffer, nonce: Buffer): Promise<{ key: Buffer; check: Buffer }> {
     this.#salt ??= Buffer.from(salt);
     const id = salt.toString("hex");
-    const master = this.#keys.get(id) ?? this.#derive(salt);
-    this.#keys.set(id, master);
+    const master = this.#keys.getOrInsertComputed(id, () => this.#derive(salt));
     const derived = Buffer.from(hkdfSync("sha256", await master, nonce, "menagerie backup", 48));
     return { key: derived.subarray(0, 32), check: derived.subarray(32) };
   }

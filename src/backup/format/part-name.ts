@@ -1,4 +1,3 @@
-import { Buffer } from "node:buffer";
 import type { Rng } from "../../base/ports.ts";
 
 /**
@@ -44,5 +43,5 @@ export function nextIncrementName(parent: string, rng: Rng): string {
 }
 
 function numbered(number: number, rng: Rng): string {
-  return `${String(number).padStart(8, "0")}-${Buffer.from(rng.bytes(4)).toString("hex")}`;
+  return `${String(number).padStart(8, "0")}-${rng.bytes(4).toHex()}`;
 }

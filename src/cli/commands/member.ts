@@ -216,15 +216,16 @@ export async function editMembers(
   const locator = new MemberLocator(addressesOf(servers), options, matchesById);
   await requireUsableTls(options);
   // The configuration is outside of any chroot.
-  const client = await connect(servers.replace(/\/.*/s, ""), { ...options, requestDeadlineMs: TIMEOUT_MS });
+  await using client = await connect(servers.replace(/\/.*/s, ""), {
+    ...options,
+    requestDeadlineMs: TIMEOUT_MS,
+  });
   const status = (server: ServerSpec, members: Members) => locator.word(server.id, members, "srvr");
   try {
     await work(new MemberEditor({ client, status, pause: () => sleep(PAUSE_MS) }), locator);
     return CliExit.ok;
   } catch (error) {
     throw explained(error);
-  } finally {
-    await client.close();
   }
 }
 

@@ -274,8 +274,7 @@ export class DirectoryWriter {
       parent === "/" || (await this.#statsOf(parent))?.isDirectory()
         ? lstatIfPresent(this.#fileOf(path))
         : undefined;
-    if (!this.#stats.has(path)) this.#stats.set(path, read(parentOf(path)!));
-    return this.#stats.get(path)!;
+    return this.#stats.getOrInsertComputed(path, () => read(parentOf(path)!));
   }
 
   #fingerprint({ data, isPublic }: Entry): string {
@@ -283,8 +282,7 @@ export class DirectoryWriter {
   }
 
   #hashOf(data: Uint8Array): string {
-    if (!this.#hashes.has(data)) this.#hashes.set(data, createHash("sha256").update(data).digest("hex"));
-    return this.#hashes.get(data)!;
+    return this.#hashes.getOrInsertComputed(data, () => createHash("sha256").update(data).digest("hex"));
   }
 
   #keyOf(path: string): string {

@@ -75,7 +75,7 @@ async function askServer<Flags>(
   options: ConnectOptions,
   ignoredSchemes: readonly string[] = ["ip"],
 ): Promise<boolean> {
-  const client = connectLazily(lender.servers, { ...options, readOnly: "allowed" });
+  await using client = connectLazily(lender.servers, { ...options, readOnly: "allowed" });
   const notice = setTimeout(() => {
     const [failure] = client.connectionFailures;
     lender.warn(failure === undefined ? WAITING : `${WAITING}. The last attempt failed: ${failure.message}`);
@@ -84,7 +84,6 @@ async function askServer<Flags>(
     return await isAdministrator(client, ignoredSchemes, lender.signal);
   } finally {
     clearTimeout(notice);
-    await client.close();
   }
 }
 

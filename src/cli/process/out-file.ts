@@ -107,15 +107,11 @@ export class OutFileRotation {
 
 /** Undefined if the file has shrunk, because another server that shares it has rotated it. */
 async function bytesAfter(path: string, position: number): Promise<Buffer | undefined> {
-  const file = await open(path, "r");
-  try {
-    const length = (await file.stat()).size - position;
-    if (length < 0) return undefined;
-    const { buffer, bytesRead } = await file.read(Buffer.alloc(length), 0, length, position);
-    return buffer.subarray(0, bytesRead);
-  } finally {
-    await file.close();
-  }
+  await using file = await open(path, "r");
+  const length = (await file.stat()).size - position;
+  if (length < 0) return undefined;
+  const { buffer, bytesRead } = await file.read(Buffer.alloc(length), 0, length, position);
+  return buffer.subarray(0, bytesRead);
 }
 
 /** Whether any process has the file as its standard output. Always false on systems without /proc. */

@@ -1,6 +1,5 @@
 import { isUtf8 } from "node:buffer";
 import { dataJson } from "../../actions/znode-values.ts";
-import { bufferOf } from "../../base/decode-text.ts";
 import type { WatchableOptions } from "../../client/call-options.ts";
 import { terminalSafeText } from "../print/data-text.ts";
 import { hexDump } from "../print/hex-dump.ts";
@@ -45,7 +44,7 @@ export async function showStat(
 }
 
 function base64(data: Uint8Array): string {
-  return bufferOf(data).toString("base64");
+  return data.toBase64();
 }
 
 /** Short binary values are often valid UTF-8, but then they have control characters that no text has. */

@@ -128,5 +128,5 @@ function missing(key: string, value: string, advice?: string): ConfigError {
 /** Returns the MD5 of user, realm and password in hexadecimal. The server keeps this instead of the password. */
 export function hashed(user: string, password: string, realm: string = CLIENT_REALM): string {
   const md5 = (bytes: Uint8Array): Uint8Array => createHash("md5").update(bytes).digest();
-  return Buffer.from(digestSecret(md5, user, realm, password)).toString("hex");
+  return digestSecret(md5, user, realm, password).toHex();
 }

@@ -50,11 +50,10 @@ export class LastAcls {
 
   /** Adds a change. They must come in the order of the log. */
   add(change: AclChange): void {
-    const changes = this.#byPath.get(change.path) ?? [];
+    const changes = this.#byPath.getOrInsert(change.path, []);
     // If the versions do not continue, this is a new znode.
     if (changes.at(-1)?.version === change.version - 1) changes.pop();
     changes.push(change);
-    this.#byPath.set(change.path, changes);
     this.#pathLengths.add(change.path.length);
   }
 

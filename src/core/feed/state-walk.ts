@@ -130,8 +130,7 @@ export class StateWalk {
     this.#savedBytes += imageBytes(path, image);
     const parent = parentOf(path);
     if (image === undefined || parent === undefined) return;
-    const names = this.#savedNames.get(parent) ?? [];
+    const names = this.#savedNames.getOrInsert(parent, []);
     names.push(nameOf(path));
-    this.#savedNames.set(parent, names);
   }
 }

@@ -20,8 +20,9 @@ export class WatchedChanges {
   readonly #recordings = new WeakMap<Client, Promise<Recording>>();
 
   async since(client: Client, after: number | undefined): Promise<Changes> {
-    if (!this.#recordings.has(client)) this.#recordings.set(client, this.#record(client));
-    const { entries, end, idleTimer } = await this.#recordings.get(client)!;
+    const { entries, end, idleTimer } = await this.#recordings.getOrInsertComputed(client, () =>
+      this.#record(client),
+    );
     idleTimer.refresh();
     const start = end - entries.length;
     const isKnown = after !== undefined && after >= start && after <= end;

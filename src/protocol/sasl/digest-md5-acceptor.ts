@@ -30,7 +30,7 @@ export class DigestMd5Acceptor implements SaslAcceptor {
 
   constructor(options: DigestAcceptorOptions) {
     this.#options = options;
-    this.#nonce = Buffer.from(options.rng.bytes(NONCE_BYTES)).toString("base64");
+    this.#nonce = options.rng.bytes(NONCE_BYTES).toBase64();
   }
 
   /** The first token may hold anything, as with Java. */

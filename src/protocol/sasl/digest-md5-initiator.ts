@@ -24,7 +24,7 @@ export interface DigestInitiatorOptions {
  */
 export function createDigestMd5Initiator(options: DigestInitiatorOptions): SaslInitiator {
   const { digestUri, username, password, md5, rng } = options;
-  const cnonce = options.cnonce ?? Buffer.from(rng.bytes(CNONCE_BYTES)).toString("base64");
+  const cnonce = options.cnonce ?? rng.bytes(CNONCE_BYTES).toBase64();
   let expected: string | undefined;
   return {
     initial: new Uint8Array(0),

@@ -38,7 +38,7 @@ export function digestProof(
   secret: Uint8Array,
   { nonce, cnonce, digestUri, authzid }: DigestFields,
 ): string {
-  const hex = (bytes: Uint8Array): string => Buffer.from(md5(bytes)).toString("hex");
+  const hex = (bytes: Uint8Array): string => md5(bytes).toHex();
   const onBehalf = authzid === undefined ? "" : `:${authzid}`;
   const a1 = hex(Buffer.concat([secret, Buffer.from(`:${nonce}:${cnonce}${onBehalf}`, "latin1")]));
   const a2 = hex(Buffer.from(`${method}:${digestUri}`, "latin1"));

@@ -329,7 +329,7 @@ export class TreeCache<T = never> implements AsyncDisposable {
     this.#nodes.set(node.path, node);
     if (before === undefined) {
       const parent = parentOf(node.path);
-      this.#children.set(parent, (this.#children.get(parent) ?? new Set<string>()).add(node.path));
+      this.#children.getOrInsertComputed(parent, () => new Set<string>()).add(node.path);
     }
     if (before !== undefined && isSameWrite(before.stat, node.stat)) return;
     this.#updates++;

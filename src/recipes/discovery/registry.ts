@@ -67,7 +67,7 @@ export class Registry<T> {
       if (this.listed.has(node.path)) continue;
       this.#replace(node, instance);
       const service = serviceOf(node.path);
-      this.#unconfirmed.set(service, (this.#unconfirmed.get(service) ?? new Set<string>()).add(node.path));
+      this.#unconfirmed.getOrInsertComputed(service, () => new Set<string>()).add(node.path);
       this.events.emit({ type: "added", node, instance, previous: undefined });
     }
   }

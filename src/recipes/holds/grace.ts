@@ -72,8 +72,7 @@ export class Grace {
   /** Adds a hold to the `Grace` of its client, which is created for the first one. */
   static join(member: GraceMember): Grace {
     const { client } = member;
-    const grace = byConnection.get(client.connectionKey) ?? new Grace(client);
-    byConnection.set(client.connectionKey, grace);
+    const grace = byConnection.getOrInsertComputed(client.connectionKey, () => new Grace(client));
     if (grace.#members.add(member).size === 1) grace.#proceed();
     return grace;
   }

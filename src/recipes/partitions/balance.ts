@@ -31,8 +31,9 @@ class Load {
 
   /** Removes and returns its newest partition in `list`. */
   giveUp(list: ReadonlySet<string>): string | undefined {
-    const offers = this.#offers.get(list) ?? [...this.partitions].filter((partition) => list.has(partition));
-    this.#offers.set(list, offers);
+    const offers = this.#offers.getOrInsertComputed(list, () =>
+      [...this.partitions].filter((partition) => list.has(partition)),
+    );
     for (;;) {
       const partition = offers.pop();
       if (partition === undefined || this.partitions.delete(partition)) return partition;

@@ -58,10 +58,10 @@ export class CronCoordinator implements AsyncDisposable {
     const encoded = encodeURIComponent(name.toWellFormed());
     znodeName.check(encoded, "CronCoordinator.job", "name");
     if (this.#isClosed) throw new ClosedError(`the coordinator of ${this.path} was closed`, "not-applied");
-    const job =
-      this.#jobs.get(name) ?? new ScheduledJob(this.#client, childOf(this.path, encoded), this.#options);
-    this.#jobs.set(name, job);
-    return job;
+    return this.#jobs.getOrInsertComputed(
+      name,
+      () => new ScheduledJob(this.#client, childOf(this.path, encoded), this.#options),
+    );
   }
 
   /** Wraps a task's function, so that it receives the run's `Hold` and its outcome is stored. */

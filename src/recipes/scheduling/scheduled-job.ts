@@ -274,8 +274,8 @@ export class ScheduledJob implements AsyncDisposable {
   }
 
   #started(claim: Claim, hold: Hold, deadline: Deadline): StartedRun {
-    let onReturned!: () => void;
-    this.#current = { dueMs: claim.dueMs, hold, returned: new Promise((resolve) => (onReturned = resolve)) };
+    const { promise: returned, resolve: onReturned } = Promise.withResolvers<void>();
+    this.#current = { dueMs: claim.dueMs, hold, returned };
     /** Calls `release` and returns true, unless the run has already ended. */
     const finish = (release: () => void): boolean => {
       if (this.#current?.hold !== hold) return false;

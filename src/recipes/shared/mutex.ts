@@ -7,8 +7,7 @@ export class Mutex {
   /** Resolves with the function that unlocks it. */
   async lock(deadline: Deadline): Promise<() => void> {
     const previous = this.#last;
-    let unlock!: () => void;
-    const unlocked = new Promise<void>((resolve) => (unlock = resolve));
+    const { promise: unlocked, resolve: unlock } = Promise.withResolvers<void>();
     this.#last = previous.then(() => unlocked);
     try {
       await deadline.until(previous);

@@ -9,10 +9,8 @@ export class PathMap<V> {
   }
 
   getOrCreate(client: Client, path: string, create: () => V): V {
-    const byPath = this.#byClient.get(keyOf(client)) ?? new Map<string, V>();
-    const value = byPath.get(client.chroot + path) ?? create();
-    this.#byClient.set(keyOf(client), byPath.set(client.chroot + path, value));
-    return value;
+    const byPath = this.#byClient.getOrInsertComputed(keyOf(client), () => new Map());
+    return byPath.getOrInsertComputed(client.chroot + path, create);
   }
 
   delete(client: Client, path: string): void {

@@ -126,7 +126,7 @@ export function watchersOf(
   for (const [scope, ids] of Object.entries(watches.watchersOf(path))) {
     for (const id of ids) {
       const sessionId = connections.get(id)?.sessionId;
-      if (sessionId !== undefined) scopes.set(sessionId, [...(scopes.get(sessionId) ?? []), scope]);
+      if (sessionId !== undefined) scopes.getOrInsert(sessionId, []).push(scope);
     }
   }
   return scopes;

@@ -1,4 +1,3 @@
-import { Buffer } from "node:buffer";
 import { hostname } from "node:os";
 import { resolve } from "node:path";
 import { BackupError, type BackupQuery, type BackupReply } from "../../admin/backups.ts";
@@ -32,7 +31,7 @@ export function serverSource(context: ServerBackupContext): Source {
   const checkpoint = (): Checkpoint => {
     if (!view.isServing() || view.serverState() === "read-only") throw new BackupError(503, NO_QUORUM);
     const { database } = machine();
-    if (!treeIds.has(database)) treeIds.set(database, Buffer.from(ports.rng.bytes(8)).toString("hex"));
+    if (!treeIds.has(database)) treeIds.set(database, ports.rng.bytes(8).toHex());
     const { mismatches } = database.tree.digests;
     const damage = `the server's tree has differed from the digests in its log (mismatches: ${mismatches}).`;
     return {

@@ -26,8 +26,7 @@ export class WireFeeds {
     if (connection === undefined) return;
     const request = FeedRequest.read(new JuteReader(body));
     const { feed } = request;
-    const readers = this.#readers.get(connection) ?? new Map<number, FeedReader>();
-    this.#readers.set(connection, readers);
+    const readers = this.#readers.getOrInsertComputed(connection, () => new Map<number, FeedReader>());
     if (request.isClosing) {
       readers.get(feed)?.close();
       readers.delete(feed);

@@ -64,8 +64,7 @@ class Sampler {
 
   #record(point: PipelinePoint): void {
     const nowMs = this.#nowMs();
-    const times = this.timesUs.get(point) ?? new Summary();
-    this.timesUs.set(point, times);
+    const times = this.timesUs.getOrInsertComputed(point, () => new Summary());
     times.add((nowMs - this.#previousAtMs) * 1000);
     this.#previousAtMs = nowMs;
     if (point === "reply") this.#connection = undefined;

@@ -26,10 +26,9 @@ export class Timeline {
     text: string,
     fields?: Pick<TimelineEvent, "epoch" | "state">,
   ): void {
-    const events = this.#byKind.get(kind) ?? [];
+    const events = this.#byKind.getOrInsert(kind, []);
     events.push({ id: ++this.#lastId, time: this.#clock.now().wallMs, kind, level, text, ...fields });
     if (events.length > EVENTS_PER_KIND_MAX) events.shift();
-    this.#byKind.set(kind, events);
   }
 
   /** Records an event of the state machine if it is about this server's role. */

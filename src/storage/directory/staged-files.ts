@@ -39,10 +39,7 @@ export class StagedFiles {
   /** Flushes the predicted content in the background. If that fails, {@link replace} tries again and reports it. */
   stage({ name, bytes }: FileContent): Promise<boolean> {
     const earlier = this.#staged.get(name);
-    let resolve!: () => void;
-    const written = new Promise<void>((done) => {
-      resolve = done;
-    });
+    const { promise: written, resolve } = Promise.withResolvers<void>();
     const write = Promise.all([earlier?.written, this.#replaced])
       .then(() => this.#write(name, (file) => file.write(bytes, 0).then(resolve)))
       .finally(resolve);

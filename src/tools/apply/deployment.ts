@@ -234,7 +234,7 @@ export class Deployment {
   }
 
   discard({ name }: PlannedServer, file: string): void {
-    this.#discarded.set(name, [...(this.#discarded.get(name) ?? []), file]);
+    this.#discarded.getOrInsert(name, []).push(file);
   }
 
   changesOf(host: HostState): string[] {

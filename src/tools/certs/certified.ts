@@ -42,8 +42,7 @@ const parsed = new Map<string, X509Certificate>();
 export function certificatesIn(pem = ""): X509Certificate[] {
   return pemBlocks(pem, "CERTIFICATE").flatMap((block) => {
     try {
-      if (!parsed.has(block)) parsed.set(block, new X509Certificate(block));
-      return parsed.get(block)!;
+      return parsed.getOrInsertComputed(block, () => new X509Certificate(block));
     } catch {
       return [];
     }

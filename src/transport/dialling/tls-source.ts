@@ -18,8 +18,7 @@ const SOURCES = new WeakMap<TlsConnectionOptions, TlsSource>();
 
 /** The keys and certificates for a new connection. @throws Error that says which option cannot be used */
 export function clientTlsOf(options: TlsConnectionOptions): Promise<ClientTls> {
-  const source = SOURCES.get(options) ?? new TlsSource(options);
-  SOURCES.set(options, source);
+  const source = SOURCES.getOrInsertComputed(options, () => new TlsSource(options));
   return source.current();
 }
 

@@ -57,12 +57,14 @@ export class ClientThreads implements AcceptingThreads {
   #state: "unstarted" | "postponed" | "starting" | "late" | "started" | "stopped" = "unstarted";
   #mainThreadClients = 0;
   #cancelStarvedWait: (() => void) | undefined;
-  #fail: (error: Error) => void = () => {};
+  readonly #fail: (error: Error) => void;
 
   constructor(options: ClientThreadsOptions, pool: IoThreads = new IoThreads()) {
     this.#options = options;
     this.#pool = pool;
-    this.failure = new Promise((resolve) => void (this.#fail = resolve));
+    const { promise, resolve } = Promise.withResolvers<Error>();
+    this.failure = promise;
+    this.#fail = resolve;
     options.endpoint.useThreads(this, (stores) => pool.load(stores));
   }
 

@@ -38,8 +38,7 @@ export class GssHelper {
   /** Returns the helper that all users of these variables share. Each of them calls {@link release} once. */
   static acquire(variables: Variables): GssHelper {
     const key = JSON.stringify(variables);
-    const helper = helpers.get(key) ?? new GssHelper(variables);
-    helpers.set(key, helper);
+    const helper = helpers.getOrInsertComputed(key, () => new GssHelper(variables));
     helper.#users++;
     return helper;
   }

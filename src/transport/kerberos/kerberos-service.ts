@@ -63,7 +63,7 @@ export class KerberosService {
     const request = messageIn(token, TOKEN_ID.request);
     if (request === undefined)
       throw new Error("the peer sent no ticket. Configure it for the mechanism GSSAPI");
-    const { reply, user, target } = await this.#helper.call("accept", Buffer.from(token).toString("base64"));
+    const { reply, user, target } = await this.#helper.call("accept", token.toBase64());
     // The library accepts a ticket for any principal of the keytab, which other services may share.
     const keys = (await readKeys(this.#keyTab, this.#principal)).filter(
       ({ principal }) => principal === target,

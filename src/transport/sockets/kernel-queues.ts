@@ -66,20 +66,16 @@ async function readTable(path: string, queues: Map<string, KernelQueues>): Promi
   const parts = Array.from({ length: PARTS_PER_READ }, (_, at) =>
     buffer.subarray(at * PART_BYTES, (at + 1) * PART_BYTES),
   );
-  const file = await open(path);
-  try {
-    for (let lastRow = ""; ;) {
-      const { bytesRead } = await file.readv(parts);
-      if (bytesRead === 0) return;
-      // A string of the whole table would outlive the young generation, and cause full collections.
-      for (let at = 0; at < bytesRead; at += PART_BYTES) {
-        const rows = lastRow + buffer.toString("latin1", at, Math.min(at + PART_BYTES, bytesRead));
-        parseQueues(rows, queues);
-        lastRow = rows.slice(rows.lastIndexOf("\n") + 1);
-      }
+  await using file = await open(path);
+  for (let lastRow = ""; ;) {
+    const { bytesRead } = await file.readv(parts);
+    if (bytesRead === 0) return;
+    // A string of the whole table would outlive the young generation, and cause full collections.
+    for (let at = 0; at < bytesRead; at += PART_BYTES) {
+      const rows = lastRow + buffer.toString("latin1", at, Math.min(at + PART_BYTES, bytesRead));
+      parseQueues(rows, queues);
+      lastRow = rows.slice(rows.lastIndexOf("\n") + 1);
     }
-  } finally {
-    await file.close();
   }
 }
 

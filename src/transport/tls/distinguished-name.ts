@@ -42,7 +42,7 @@ function attribute(pair: Asn1): string {
   const oid = oidText(type.content);
   const keyword = KEYWORDS[oid];
   if (keyword === undefined || !STRINGS.has(value.tag)) {
-    return `${keyword ?? oid}=#${Buffer.from(value.bytes).toString("hex")}`;
+    return `${keyword ?? oid}=#${value.bytes.toHex()}`;
   }
   // Java decodes every ASN.1 string type as UTF-8.
   return `${keyword}=${escaped(Buffer.from(value.content).toString("utf8"))}`;

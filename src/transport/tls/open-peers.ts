@@ -14,8 +14,7 @@ export class OpenPeers {
   readonly #peers = new Map<string, Peer>();
 
   add(socket: TLSSocket, { fingerprint256: key, raw, serialNumber }: PeerCertificate, trust: Trust): void {
-    const peer = this.#peers.get(key) ?? { raw, serialNumber, sockets: new Map() };
-    this.#peers.set(key, peer);
+    const peer = this.#peers.getOrInsertComputed(key, () => ({ raw, serialNumber, sockets: new Map() }));
     peer.sockets.set(socket, trust);
     socket.once("close", () => {
       peer.sockets.delete(socket);

@@ -36,13 +36,13 @@ export class RevocationList {
       .flatMap((list) => extensionsIn(list))
       .every(({ oid, isCritical }) => !isCritical && !PARTIAL_LIST.includes(oid));
     this.#issuer = Buffer.from(present(issuer).bytes);
-    this.#serialNumbers = new Set(entries.map(([serialNumber]) => hexOf(present(serialNumber).content)));
+    this.#serialNumbers = new Set(entries.map(([serialNumber]) => present(serialNumber).content.toHex()));
     this.#hasKeys = [...this.#serialNumbers].some(isKeyEntry);
   }
 
   /** Each revoked serial number, with the name of its issuer. */
   get entries(): string[] {
-    const issuer = hexOf(this.#issuer);
+    const issuer = this.#issuer.toHex();
     return [...this.#serialNumbers].map((serialNumber) => `${issuer} ${serialNumber}`);
   }
 
@@ -53,7 +53,7 @@ export class RevocationList {
 
   lists(certificate: X509Certificate): boolean {
     return (
-      this.#serialNumbers.has(hexOf(certificateFields(certificate).serialNumber)) ||
+      this.#serialNumbers.has(certificateFields(certificate).serialNumber.toHex()) ||
       this.listsKeyOf(certificate)
     );
   }
@@ -100,8 +100,4 @@ function timeOf({ tag, content }: Asn1): number {
   const text = Buffer.from(content).toString("latin1");
   const century = tag === UTC_TIME_TAG ? (text < "50" ? "20" : "19") : "";
   return Date.parse((century + text).replace(/^(.{4})(..)(..)(..)(..)(..)Z$/, "$1-$2-$3T$4:$5:$6Z"));
-}
-
-function hexOf(bytes: Uint8Array): string {
-  return Buffer.from(bytes).toString("hex");
 }

@@ -32,7 +32,7 @@ export function hasStrictFields(certificate: X509Certificate): boolean {
     const [, , , , validity] = signedFields(certificate.raw);
     demand(parts(validity, /^1[78]1[78]$/).every(isStrictTime));
     for (const { oid, value } of certificateFields(certificate).extensions) {
-      if (oid === "2.5.29.19") demand(BASIC_CONSTRAINTS.test(hex(value.content)));
+      if (oid === "2.5.29.19") demand(BASIC_CONSTRAINTS.test(value.content.toHex()));
       if (oid === "2.5.29.37") parts(value, /^(06)+$/);
     }
   });
@@ -45,12 +45,12 @@ function signedFields(raw: Uint8Array): Asn1[] {
   const fields = parts(signed, /^a002(30){5}(a3)?$/);
   const [version, , , , , , publicKey, extensions] = fields;
   const [, key] = parts(publicKey, /^3003$/);
-  demand(raw.length < BYTES_MAX && hex(version!.content) === "020102");
+  demand(raw.length < BYTES_MAX && version!.content.toHex() === "020102");
   // A bit string begins with the number of its unused bits.
   demand(signature!.content[0] === 0 && key!.content[0] === 0);
   for (const extension of extensions ? parts(parts(extensions, /^30$/)[0], /^(30)*$/) : []) {
     const [oid, ...rest] = parts(extension, /^06(01)?04$/);
-    demand(rest.length === 1 || BOOLEAN.test(hex(rest[0]!.bytes)));
+    demand(rest.length === 1 || BOOLEAN.test(rest[0]!.bytes.toHex()));
     const tag = KNOWN_EXTENSIONS.get(oidText(oid!.content));
     if (tag !== undefined) parts(rest.at(-1), tag);
   }
@@ -60,7 +60,7 @@ function signedFields(raw: Uint8Array): Asn1[] {
 /** The values inside `value`. They must be in DER, and their tags in hexadecimal must match `tags`. */
 function parts(value: Pick<Asn1, "content"> | undefined, tags: RegExp): Asn1[] {
   const values = derValues(value!.content);
-  demand(tags.test(hex(Uint8Array.from(values, ({ tag }) => tag))));
+  demand(tags.test(Uint8Array.from(values, ({ tag }) => tag).toHex()));
   demand(values.every(({ tag, content, bytes }) => encoded(tag, content).equals(bytes)));
   return values;
 }
@@ -71,10 +71,6 @@ function isStrictTime({ tag, content, bytes }: Asn1): boolean {
   const full = tag === UTC_TIME ? (text < "50" ? "20" : "19") + text : text;
   const ms = Date.parse(full.replace(/^(\d{4})(..)(..)(..)(..)/, "$1-$2-$3T$4:$5:"));
   return /^\d{14}Z$/.test(full) && ms >= 0 && time(ms, tag === UTC_TIME).equals(bytes);
-}
-
-function hex(bytes: Uint8Array): string {
-  return Buffer.from(bytes).toString("hex");
 }
 
 function demand(condition: boolean): void {

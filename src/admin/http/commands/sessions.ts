@@ -84,9 +84,8 @@ function* bucketEntries(listing: ExpiryListing<SessionId>): Iterable<readonly [s
 function mergedEntries(...listings: ExpiryListing<SessionId>[]): Iterable<readonly [string, JsonValue]> {
   const idsByTime = new Map<number, bigint[]>();
   for (const bucket of listings.flatMap((listing) => [...listing.buckets])) {
-    const ids = idsByTime.get(bucket.expiresAtElapsedMs) ?? [];
+    const ids = idsByTime.getOrInsert(bucket.expiresAtElapsedMs, []);
     ids.push(...decimalIds(bucket.elements));
-    idsByTime.set(bucket.expiresAtElapsedMs, ids);
   }
   return [...idsByTime].sort(([a], [b]) => a - b).map(([time, ids]) => [String(time), ids] as const);
 }

@@ -35,7 +35,7 @@ export function takeLongOptions(args: readonly string[], table: LongOptionTable)
     if (valued.includes(name)) {
       const value = attached ?? waiting.shift();
       checkValue?.(name, value);
-      if (value) provided.set(name, [...(provided.get(name) ?? []), value]);
+      if (value) provided.getOrInsert(name, []).push(value);
       else rest.push(arg);
     } else if (flags.includes(name) && attached === undefined) provided.set(name, []);
     else rest.push(arg, ...waiting.splice(0, shellValued?.test(arg) ? 1 : 0));

@@ -19,8 +19,10 @@ export class RuleHits {
   readonly #labels = new WeakMap<ClientAccess, { identity: string; session: string; key: string }>();
 
   add(rule: ActiveRule, client: ClientAccess, kind: string, path: string, wallMs: number): RuleClient {
-    const hits = this.#byRule.get(rule.key) ?? { count: 0, clients: new Map<string, RuleClient>() };
-    this.#byRule.set(rule.key, hits);
+    const hits = this.#byRule.getOrInsertComputed(rule.key, () => ({
+      count: 0,
+      clients: new Map<string, RuleClient>(),
+    }));
     hits.count++;
     const { identity, session, key } = this.#labelOf(client);
     const count = (hits.clients.get(key)?.count ?? 0) + 1;

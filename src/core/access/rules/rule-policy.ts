@@ -115,8 +115,7 @@ export class RulePolicy {
   /** A holder for a session that is local to a learner, of which a leader keeps nothing else. */
   holderOf(session: SessionId): AccessHolder {
     if (this.#holders.size >= HOLDERS_MAX) this.#holders.clear();
-    if (!this.#holders.has(session.key)) this.#holders.set(session.key, {});
-    return this.#holders.get(session.key)!;
+    return this.#holders.getOrInsert(session.key, {});
   }
 
   /** Whether the rules let a connection learn about a znode. A denial is counted. */

@@ -108,8 +108,7 @@ export class RuleSet {
 
   /** Parses an address range that one of the rules names, once. */
   rangeOf(text: string): IpPrefix {
-    if (!this.#ranges.has(text)) this.#ranges.set(text, parseIpPrefix(text)!);
-    return this.#ranges.get(text)!;
+    return this.#ranges.getOrInsertComputed(text, () => parseIpPrefix(text)!);
   }
 }
 

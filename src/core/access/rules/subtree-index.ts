@@ -33,7 +33,7 @@ export class SubtreeIndex<T> {
 
   constructor(all: readonly (readonly [top: string, value: T])[]) {
     const byTop = new Map<string, number[]>();
-    for (const [at, [top]] of all.entries()) byTop.set(top, [...(byTop.get(top) ?? []), at]);
+    for (const [at, [top]] of all.entries()) byTop.getOrInsert(top, []).push(at);
     const tops = [...byTop.keys()].filter((top) => top !== "/");
     // Each group of clients builds an index after every change of the rules, so this must not take quadratic time.
     const valuesAt = (path: string): T[] => {

@@ -123,9 +123,7 @@ export class NamespaceSummaries {
 
   #create(namespace: string): Summary {
     const key = this.#summaries.size < NAMESPACES_MAX ? namespace : OTHER_NAMESPACES;
-    const summary = this.#summaries.get(key) ?? new Summary();
-    this.#summaries.set(key, summary);
-    return summary;
+    return this.#summaries.getOrInsertComputed(key, () => new Summary());
   }
 }
 

@@ -184,9 +184,7 @@ export class ClientLimits {
   }
 
   #allowance(rule: ActiveRule, key: string): Allowance {
-    const allowance = this.#allowances.get(key) ?? new Allowance(rule, this.#deps.turn.elapsedMs);
-    this.#allowances.set(key, allowance);
-    return allowance;
+    return this.#allowances.getOrInsertComputed(key, () => new Allowance(rule, this.#deps.turn.elapsedMs));
   }
 
   /**
@@ -265,8 +263,7 @@ export class ClientLimits {
     for (const part of parts) {
       for (const allowance of part.path === undefined ? [] : this.#subtrees.find(part.path)) {
         if (!appliesTo(allowance.rule, access)) continue;
-        if (!bySubtree.has(allowance)) bySubtree.set(allowance, []);
-        bySubtree.get(allowance)!.push(part);
+        bySubtree.getOrInsert(allowance, []).push(part);
       }
     }
     return [

@@ -71,8 +71,7 @@ export class Throttle implements Stage {
     const frames = new Map<Connection, Uint8Array[]>();
     for (const { connection, frame } of this.#queue.drain()) {
       if (connection?.phase !== "open") continue;
-      if (!frames.has(connection)) frames.set(connection, []);
-      frames.get(connection)!.push(frame);
+      frames.getOrInsert(connection, []).push(frame);
     }
     for (const [connection, waiting] of frames) this.#context.inboxes.putBack(connection, waiting);
   }

@@ -90,8 +90,7 @@ export class LeaderPreference {
   /** Whether this follower has been in sync for long enough. A silence of more than a tick starts its wait again. */
   #isDue(learner: ServedLearner): boolean {
     const { nowMs, tickMs } = this.#context;
-    const standing = this.#standings.get(learner) ?? { sinceMs: nowMs, attempts: 0 };
-    this.#standings.set(learner, standing);
+    const standing = this.#standings.getOrInsertComputed(learner, () => ({ sinceMs: nowMs, attempts: 0 }));
     if (nowMs - learner.lastContactMs > tickMs) standing.sinceMs = nowMs;
     const level = Math.min(standing.attempts + this.#transfersTo(learner.sid), IN_SYNC_MS.length - 1);
     return !learner.isObserver && nowMs - standing.sinceMs >= IN_SYNC_MS[level]!;

@@ -50,8 +50,7 @@ export class ProblemMeter {
     slot.clients.add(`${code} ${client.address} ${client.identity}`, { code, ...client }, usage);
     const path = pathLabel(request, this.#depthMax);
     if (path === undefined) return;
-    if (!slot.paths.has(code)) slot.paths.set(code, new UsageTable(coarserPath));
-    slot.paths.get(code)!.add(path, undefined, usage);
+    slot.paths.getOrInsertComputed(code, () => new UsageTable(coarserPath)).add(path, undefined, usage);
   }
 
   limited(connection: Connection, rule: string, nowMs: number): void {

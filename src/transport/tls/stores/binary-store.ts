@@ -33,7 +33,7 @@ function certificateOf(bytes: Uint8Array): Buffer | undefined {
 }
 
 function foreignFormat(bytes: Uint8Array): "JCEKS" | "BCFKS" | undefined {
-  if (Buffer.from(bytes.subarray(0, 4)).toString("hex") === "cececece") return "JCEKS";
+  if (bytes.subarray(0, 4).toHex() === "cececece") return "JCEKS";
   try {
     const parts = partsOf(readAsn1(bytes));
     return parts.length === 2 && parts.every(isSequence) ? "BCFKS" : undefined;
