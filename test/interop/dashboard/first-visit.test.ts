@@ -16,8 +16,7 @@ test("with default settings, a visitor sees the server's state, and signs in to 
     },
   });
   const run = (line: string) => runMenagerie([...line.split(" "), "--server", server.address]);
-  for (const line of ["create /colour blue", "set /colour green"])
-    expect((await run(line)).code).toBe(0);
+  for (const line of ["create /colour blue", "set /colour green"]) expect((await run(line)).code).toBe(0);
   const browser = await launchChromium();
   onTestFinished(() => browser.close());
   await using tab = await Tab.open(browser, `http://127.0.0.1:${port}/`);

@@ -176,7 +176,9 @@ describe.each(["guide", "defaults"] as const)("behind nginx with the %s", (proxy
 });
 
 test("a page that has lost its server links to the other members, unless that would leave the proxy's HTTPS", async () => {
-  await using fixture = await DashboardFixture.start("menagerie", { config: { "admin.dashboardHosts": HOST } });
+  await using fixture = await DashboardFixture.start("menagerie", {
+    config: { "admin.dashboardHosts": HOST },
+  });
   const secure = await openThrough("guide", fixture.adminPorts[0]!);
   const plain = await openThrough("defaults", fixture.adminPorts[0]!);
   for (const tab of [secure, plain]) await tab.go("overview", "Server 3");

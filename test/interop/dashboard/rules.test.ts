@@ -94,7 +94,10 @@ test("the block of an address first names the other clients there, and again if 
     readInput: async () => Buffer.from("s3cr3t\n"),
   });
   const active = async (user?: string) => {
-    const client = await connect(server.address, user ? { auth: [{ scheme: "digest", auth: `${user}:s3cr3t` }] } : {});
+    const client = await connect(
+      server.address,
+      user ? { auth: [{ scheme: "digest", auth: `${user}:s3cr3t` }] } : {},
+    );
     await client.get("/");
     return client;
   };
@@ -108,11 +111,17 @@ test("the block of an address first names the other clients there, and again if 
   await tab.signIn({ user: "root", password: "s3cr3t" });
   await tab.go("traffic", "This dashboard");
   await tab.see("digest:root", "Top clients");
-  expect(await tab.page.getByRole("row", { name: /digest:root|This dashboard/ }).getByRole("button").count()).toBe(0);
+  expect(
+    await tab.page
+      .getByRole("row", { name: /digest:root|This dashboard/ })
+      .getByRole("button")
+      .count(),
+  ).toBe(0);
 
   await tab.press("Block address 127.0.0.1");
   await tab.see("It also blocks 1 other client");
-  const others = () => tab.page.getByRole("list", { name: "Other clients" }).getByRole("listitem").allInnerTexts();
+  const others = () =>
+    tab.page.getByRole("list", { name: "Other clients" }).getByRole("listitem").allInnerTexts();
   expect([await others(), await tab.violations()]).toEqual([["127.0.0.1 digest:batch"], []]);
   await using _billing = await active("billing");
   await tab.answer("Block");

@@ -34,7 +34,10 @@ test.each([
   ["identity sasl:batch", "sasl:batch", ["10.0.0.8 sasl:batch"]],
 ])("a block of %s for the row %j also covers %j", (selector, identity, expected) => {
   const clients = [
-    ...["", "sasl:batch", "digest:root", "digest:a\nb"].map((each) => ({ address: "10.0.0.7", identity: each })),
+    ...["", "sasl:batch", "digest:root", "digest:a\nb"].map((each) => ({
+      address: "10.0.0.7",
+      identity: each,
+    })),
     { address: "10.0.0.8", identity: "sasl:batch" },
   ];
   const authorities = { exempt: ["digest:root"], managers: [] };

@@ -143,8 +143,10 @@ test("a superuser that only one of two Apache servers has is marked on both", as
       read({ configuration: {}, system_properties }),
     ),
   );
-  expect(withRemarks(members).map(({ settings }) => settings.find((each) => each.key === key))).toMatchObject([
-    { value: null, remarks: [expect.stringContaining("has a value")] },
-    { value: "***", remarks: [expect.stringContaining("has no value")] },
-  ]);
+  expect(withRemarks(members).map(({ settings }) => settings.find((each) => each.key === key))).toMatchObject(
+    [
+      { value: null, remarks: [expect.stringContaining("has a value")] },
+      { value: "***", remarks: [expect.stringContaining("has no value")] },
+    ],
+  );
 });

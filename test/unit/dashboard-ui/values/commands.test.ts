@@ -10,13 +10,20 @@ test.each([
   ["`menagerie undo '/a`b'\\''c'`", ["", `menagerie undo '/a\`b'\\''c' ${FLAGS}`, ""]],
   ["`menagerie get /a --server other:1`", ["", "menagerie get /a --server other:1", ""]],
   ["with `menagerie rule`", ["with ", "menagerie rule", ""]],
-  ['`addauth digest U:P`, `create /o "" auth::r`', ["", "addauth digest U:P", ", ", 'create /o "" auth::r', ""]],
+  [
+    '`addauth digest U:P`, `create /o "" auth::r`',
+    ["", "addauth digest U:P", ", ", 'create /o "" auth::r', ""],
+  ],
   ["/a`b`c does not exist", ["/a`b`c does not exist"]],
 ])("splits %j", (message, parts) => {
   expect(splitCommands(message, FLAGS)).toEqual(parts);
 });
 
-function* commandsOf(command: CommandDefinition, line: string, inherited: string[]): Iterable<[string, boolean]> {
+function* commandsOf(
+  command: CommandDefinition,
+  line: string,
+  inherited: string[],
+): Iterable<[string, boolean]> {
   const flags = [...inherited, ...(command.flags ?? []).flatMap(flagNames)];
   if (command.subcommands === undefined) yield [line, flags.includes("--server") && flags.includes("--tls")];
   for (const each of command.subcommands ?? []) yield* commandsOf(each, `${line} ${each.name}`, flags);

@@ -248,5 +248,7 @@ test.each([
   const path = `${await world.plant()}/queue`;
   await new WorkerQueue(world.zk, path).put("job");
   const visitor = { operator: { user: "ann", isVerified }, client: async () => world.ann };
-  expect(await CALLS.pause(pageCall({ path, action: "pause" }, visitor))).toMatchObject({ paused: { pausedBy } });
+  expect(await CALLS.pause(pageCall({ path, action: "pause" }, visitor))).toMatchObject({
+    paused: { pausedBy },
+  });
 });
