@@ -181,6 +181,7 @@ export const OPEN_API = {
           parameter("query", "extent", "string", "For `undo`: `txn` for only that txn of the operation."),
           parameter("query", "last", "integer", "For `changes`: only so many of the newest."),
           parameter("query", "dataBytesMax", "integer", "Cuts longer data to this many bytes."),
+          parameter("query", "detail", "string", "For `changes`: `brief` shortens a txn's later changes."),
           parameter("query", "format", "string", "`watch`: the kinds, times, data and Stat of an Event."),
         ],
         responses: {

@@ -18,6 +18,8 @@ export interface HistoryQuery {
   readonly extent?: "operation" | "txn" | undefined;
   /** For `changes`: at most this many of the newest. */
   readonly last?: number | undefined;
+  /** For `changes`: with "brief", a txn's changes after its first are {@link BriefLine}s. Servers before 0.12.0 reject it. */
+  readonly detail?: "full" | "brief" | undefined;
   /** Longer data is truncated to this many bytes. `stat.dataLength` still gives its full size. */
   readonly dataBytesMax?: number | undefined;
 }
@@ -83,6 +85,15 @@ export interface ChangeLine extends BeforeAndAfter {
   readonly clientName?: string;
 }
 
+/** What a brief list tells of a change. The other fields describe the znode before it, or else after it. */
+export interface BriefLine
+  extends Pick<ChangeLine, "kind" | "path">,
+    Pick<HistoricalZnodeJson, "mode">,
+    Partial<Pick<HistoricalStatJson, "czxid" | "dataLength">> {
+  /** It belongs to the txn of the last `change` line. Only a delete has `czxid` and `dataLength`. */
+  readonly type: "brief";
+}
+
 /** Whether a client has made the change, and the queried server does not know which. */
 export function lacksAuthor(line: HistoryLine): line is ChangeLine & { readonly addresses?: readonly [] } {
   return line.type === "change" && line.session !== "0x0" && !line.addresses?.length && !line.hidesAddresses;
@@ -128,6 +139,7 @@ export interface RangeLine {
 /** One line of a result. */
 export type HistoryLine =
   | ChangeLine
+  | BriefLine
   | StepLine
   | RangeLine
   | CounterNote

@@ -1,8 +1,9 @@
 // Groups the deletes in a subtree's history into deletions. It infers no intent.
 import { trailingSequence } from "../../protocol/counter-marker.ts";
-import type { ChangeLine, HistoryLine } from "../../protocol/history.ts";
+import type { ChangeLine } from "../../protocol/history.ts";
 import { parentOf, pathAndAncestors } from "../../protocol/path.ts";
 import { type Zxid, zxidText } from "../../protocol/zxid.ts";
+import type { BriefChange } from "./brief-changes.ts";
 
 /** A longer pause ends a deletion, as it ends the operation of `undo ZXID`. */
 export const PAUSE_MS = 15_000;
@@ -39,7 +40,7 @@ export interface Deletions {
 }
 
 /** Finds the deletions at and below `root`. Ephemerals, and markers that one txn creates and deletes, are no loss. */
-export async function readDeletions(root: string, lines: AsyncIterable<HistoryLine>): Promise<Deletions> {
+export async function readDeletions(root: string, changes: AsyncIterable<BriefChange>): Promise<Deletions> {
   const all: Deletion[] = [];
   const bySession = new Map<string, Deletion>();
   const byParent = new Map<string | undefined, Deletion>();
@@ -50,18 +51,17 @@ export async function readDeletions(root: string, lines: AsyncIterable<HistoryLi
   let ofRoot: Deletion | undefined;
   let missing = new Set<string>();
   let preceding = { creation: 0, write: 0 };
-  for await (const line of lines) {
-    if (line.type !== "change") continue;
-    const { before, after, ...change } = line;
-    const { path, kind, session, cause } = change;
-    const zxid = Number(change.zxid);
-    if (path !== root && (before ?? after)?.mode === "ephemeral") continue;
+  for await (const { path, kind, mode, czxid, dataLength, txn } of changes) {
+    const { session, cause } = txn;
+    const zxid = Number(txn.zxid);
+    if (path !== root && mode === "ephemeral") continue;
     if (kind !== "delete")
       preceding = { creation: kind === "create" ? zxid : preceding.creation, write: zxid };
     if (kind !== "delete") lastWrites.set(path, zxid);
     if (kind === "create" && missing.has(path)) missing.clear();
     if (kind === "create" && byPath.has(path)) recreated.set(path, zxid);
-    if (kind !== "delete" || (path !== root && before?.stat.czxid === change.zxid)) continue;
+    if (kind !== "delete" || (path !== root && czxid === txn.zxid)) continue;
+    const change: Delete = { ...txn, kind, path };
     let deletion = cause === undefined ? bySession.get(session) : byParent.get(path);
     if (cause !== undefined && deletion === undefined && path !== root) continue;
     if (deletion === undefined || deletion === ofRoot || !continues(deletion, change)) {
@@ -81,7 +81,7 @@ export async function readDeletions(root: string, lines: AsyncIterable<HistoryLi
     const { first, last } = deletion;
     if (cause === undefined)
       deletion.isJobs &&= job !== undefined && (last.zxid !== change.zxid || jobOf(root, last.path) === job);
-    if (job === undefined && before?.stat.dataLength) withData.add(path);
+    if (job === undefined && dataLength) withData.add(path);
     else withData.delete(path);
     if ((lastWrites.get(path) ?? 0) >= Number(first.zxid)) deletion.written.push(path);
     deletion.paths.set(path, zxid);
@@ -99,7 +99,8 @@ export async function readDeletions(root: string, lines: AsyncIterable<HistoryLi
 /** A second delete of the same znode, or of one below it, begins a new deletion. */
 function continues({ last, paths }: Deletion, change: Delete): boolean {
   // If the clock was set back, the length of the pause is unknown.
-  if (change.cause === undefined && Math.abs(pauseMs(last, change)) > PAUSE_MS) return false;
+  const hasPaused = change.time !== last.time && Math.abs(pauseMs(last, change)) > PAUSE_MS;
+  if (change.cause === undefined && hasPaused) return false;
   return !pathAndAncestors(change.path).some((path) => paths.has(path));
 }
 

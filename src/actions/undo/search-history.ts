@@ -1,11 +1,6 @@
 // Reads the part of a subtree's history that the rule of `undo PATH` needs, and reports whether it has seen all of it.
-import {
-  type ChangeLine,
-  HistoryError,
-  type HistoryLine,
-  type HistoryQuery,
-  type RangeLine,
-} from "../../protocol/history.ts";
+import { type ChangeLine, HistoryError, type HistoryQuery, type RangeLine } from "../../protocol/history.ts";
+import { type BriefChange, briefChanges } from "./brief-changes.ts";
 import { type Delete, type Deletions, readDeletions, zxidBefore } from "./deletions.ts";
 import type { SendQuery } from "./last-deletion.ts";
 
@@ -48,20 +43,21 @@ export async function searchHistory(
     const notes = new Set<string>();
     const earlier: Window = { zxids: [] };
     const later: Window = { zxids: [] };
-    const read = async function* (bounds: Partial<HistoryQuery>, window: Window): AsyncIterable<HistoryLine> {
-      const query = { queryType: "changes", path: root, depth: -1, dataBytesMax: 0, ...bounds } as const;
-      for await (const line of sendQuery(query)) {
+    const read = async function* (bounds: Partial<HistoryQuery>, window: Window): AsyncIterable<BriefChange> {
+      const query = { queryType: "changes", path: root, depth: -1, ...bounds } as const;
+      for await (const line of briefChanges(sendQuery, query)) {
         if (line.type === "range") window.range = line;
         if (line.type === "note") notes.add(line.text);
         // The notes after the range are not about the list.
         if (line.type === "note" && window.range === undefined) window.hasOmissions = true;
-        if (line.type !== "change") continue;
-        window.zxids.push(Number(line.zxid));
-        if (line.kind === "create" && line.path === root) window.creation ??= Number(line.zxid);
+        if (line.type !== "brief") continue;
+        const zxid = Number(line.txn.zxid);
+        window.zxids.push(zxid);
+        if (line.kind === "create" && line.path === root) window.creation ??= zxid;
         yield line;
       }
     };
-    const lines = async function* (): AsyncIterable<HistoryLine> {
+    const lines = async function* (): AsyncIterable<BriefChange> {
       yield* read({ to: end?.zxid, last }, earlier);
       if (end !== undefined) yield* read({ from: end.zxid, last: LATER_CHANGES_MAX }, later);
     };

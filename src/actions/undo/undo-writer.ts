@@ -1,5 +1,6 @@
 import { IN_FLIGHT_MAX, inParallel } from "../../base/concurrency.ts";
 import type { Client } from "../../client/index.ts";
+import { LIST_MANY } from "../../protocol/children-scan.ts";
 import { counterOf } from "../../protocol/counter-marker.ts";
 import type { StepLine } from "../../protocol/history.ts";
 import { parentOf } from "../../protocol/path.ts";
@@ -113,13 +114,10 @@ export class UndoWriter {
     // A znode below a missing parent cannot exist.
     const created = new Set(steps.filter(({ op }) => op === "create").map(({ path }) => path));
     const tops = [...created].filter((path) => !created.has(parentOf(path)!));
-    await inParallel(
-      tops,
-      async (path) => {
-        if ((await this.#client.exists(path)) !== null) throw new StalePlanError(path);
-      },
-      IN_FLIGHT_MAX,
-    );
+    for (const [at, list] of (await this.#client[LIST_MANY](tops)).entries()) {
+      if (list.isOk) throw new StalePlanError(tops[at]);
+      if (list.error.code !== "NONODE") throw list.error;
+    }
   }
 
   /** Writes the txns. Several are marked as one operation on the subtree at `root`. */

@@ -1,5 +1,6 @@
 import { IN_FLIGHT_MAX, inParallel } from "../../base/concurrency.ts";
 import { type Client, KeeperError } from "../../client/index.ts";
+import { LIST_MANY } from "../../protocol/children-scan.ts";
 import { counterOf, trailingSequence } from "../../protocol/counter-marker.ts";
 import type { HistoryLine, PartNote, RangeLine, StepLine } from "../../protocol/history.ts";
 import { ActionError, PostconditionError } from "../action-error.ts";
@@ -143,14 +144,21 @@ export async function applyUndo(
  * Resolves with the consumed jobs.
  */
 async function checkResult(client: Client, steps: readonly StepLine[]): Promise<string[]> {
-  const paths = [...new Set(steps.flatMap(({ path, after }) => (after?.mode === "persistent" ? path : [])))];
+  const lasting = steps.filter(({ after }) => after?.mode === "persistent");
+  const created = new Set(lasting.flatMap(({ op, path }) => (op === "create" ? path : [])));
+  const changed = new Set(lasting.map(({ path }) => path)).difference(created);
   await client.sync("/");
-  const isMissing = await inParallel(
-    paths,
+  // One request lists many znodes. A znode that has existed all along may have far more children than the plan has steps.
+  const lists = await client[LIST_MANY]([...created]);
+  const isGone = await inParallel(
+    changed,
     async (path) => (await client.exists(path).catch(absence)) === null,
     IN_FLIGHT_MAX,
   );
-  const missing = paths.filter((_, at) => isMissing[at]);
+  const missing = [
+    ...[...created].filter((_, at) => !lists[at]!.isOk && absence(lists[at]!.error) === "NONODE"),
+    ...[...changed].filter((_, at) => isGone[at]),
+  ];
   const isJob = (path: string): boolean =>
     path.split("/").some((name) => trailingSequence(name) !== undefined);
   if (!missing.every(isJob)) throw new PostconditionError(missing, "deleted");

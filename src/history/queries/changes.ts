@@ -1,6 +1,6 @@
 import { Fifo } from "../../base/fifo.ts";
 import { markedCounter } from "../../protocol/counter-marker.ts";
-import type { ChangeLine, HistoryLine, RangeLine } from "../../protocol/history.ts";
+import type { BriefLine, ChangeLine, HistoryLine, RangeLine } from "../../protocol/history.ts";
 import { pathAndAncestors } from "../../protocol/path.ts";
 import { isRulePath } from "../../protocol/rules.ts";
 import { type Zxid, zxidText } from "../../protocol/zxid.ts";
@@ -21,12 +21,14 @@ export class ChangeList {
   readonly #findActor: FindActor;
   readonly #to: Zxid;
   readonly #held: Held;
+  readonly #isBrief: boolean;
   /** The zxid after which the list begins. */
   #start: Zxid | undefined;
   #hasHidden = false;
   #hasRedacted = false;
 
-  constructor(context: QueryContext, findActor: FindActor, to: Zxid) {
+  constructor(context: QueryContext, findActor: FindActor, to: Zxid, isBrief = false) {
+    this.#isBrief = isBrief;
     this.#context = context;
     this.#findActor = findActor;
     this.#to = to;
@@ -83,8 +85,14 @@ export class ChangeList {
   }
 
   async *#all(from: Zxid): AsyncGenerator<HistoryLine> {
+    let listed: Zxid | undefined;
     for await (const change of this.#changes(from)) {
-      yield typeof change === "string" ? { type: "note", text: change } : await this.#lineOf(change);
+      if (typeof change === "string") yield { type: "note", text: change };
+      else if (this.#isBrief && change.zxid === listed) yield briefLineOf(change);
+      else {
+        listed = change.zxid;
+        yield await this.#lineOf(change);
+      }
     }
   }
 
@@ -175,4 +183,10 @@ export class ChangeList {
     const timeMs = await timeOfZxid(this.#context.archive, this.#start!);
     return timeMs === undefined ? range : { ...range, fromTime: new Date(timeMs).toISOString() };
   }
+}
+
+function briefLineOf({ kind, path, before, after }: HistoricalChange): BriefLine {
+  const { mode, stat } = (before ?? after)!;
+  if (kind !== "delete") return { type: "brief", kind, path, mode };
+  return { type: "brief", kind, path, mode, czxid: zxidText(stat.czxid), dataLength: stat.dataLength };
 }

@@ -4,7 +4,7 @@ import { InvalidQueryError } from "../history-errors.ts";
 import { checkDepth } from "./depth-limit.ts";
 
 const PARAMETERS: Readonly<Record<HistoryQuery["queryType"], readonly string[]>> = {
-  changes: ["path", "depth", "from", "to", "last", "dataBytesMax"],
+  changes: ["path", "depth", "from", "to", "last", "dataBytesMax", "detail"],
   state: ["path", "depth", "at", "dataBytesMax"],
   diff: ["path", "depth", "from", "to", "dataBytesMax"],
   undo: ["path", "depth", "from", "to", "zxid", "extent"],
@@ -41,6 +41,8 @@ export function checkQuery(provided: object): HistoryQuery {
   }
   if (![undefined, "operation", "txn"].includes(query.extent))
     throw new InvalidQueryError(`"extent" must be operation or txn, not "${query.extent}"`);
+  if (![undefined, "full", "brief"].includes(query.detail))
+    throw new InvalidQueryError(`"detail" must be full or brief, not "${query.detail}"`);
   return query;
 }
 

@@ -9,6 +9,7 @@ import { ServerOffer } from "../../../src/client/bulk/server-offer.ts";
 import { op } from "../../../src/client/index.ts";
 import { LIST_MANY } from "../../../src/protocol/children-scan.ts";
 import { OpCode } from "../../../src/protocol/opcode.ts";
+import { QueryPages } from "../../../src/server/history/query-pages.ts";
 import { viewContext } from "../../support/cli/command-contexts.ts";
 import {
   ACL_CHANGES,
@@ -41,6 +42,32 @@ async function load() {
   const counts = (await (await at.get("/commands/monitor")).json()) as Record<string, number>;
   return { requests: counts.packets_received!, bytes: counts.bytes_received_count! + counts.response_bytes! };
 }
+
+test.each(Object.entries(UNDOS))(
+  "an undo through the %s needs few requests and bytes for a large deletion",
+  async (name, undo) => {
+    const root = `/tree${roots++}`;
+    const paths = [root, ...Array.from({ length: 2999 }, (_, index) => `${root}/${index}`)];
+    for (const batch of at.zk.batches(paths.map((path) => op.create(path)))) await at.zk.multi(batch);
+    await at.anyone.deleteAll(root);
+    const original = QueryPages.prototype.next;
+    let bytes = 0;
+    const spy = vi.spyOn(QueryPages.prototype, "next").mockImplementation(async function (this: QueryPages) {
+      const page = await original.call(this);
+      bytes += page?.length ?? 0;
+      return page;
+    });
+    onTestFinished(() => spy.mockRestore());
+    const before = await load();
+    expect(await undo(at, root)).toBeUndefined();
+    const requests = (await load()).requests - before.requests;
+    expect(await at.zk.countDescendants(root)).toBe(paths.length - 1);
+    expect(requests).toBeLessThan(paths.length / 20);
+    expect(bytes).toBeGreaterThan(0);
+    // The dashboard holds nothing between its calls, so it searches three times and plans twice.
+    expect(bytes / paths.length).toBeLessThan(name === "dashboard" ? 1300 : 550);
+  },
+);
 
 describe.each([
   ["wide", (index: number) => `/child-${index}`],

@@ -74,6 +74,7 @@ function textOf(line: HistoryLine, paint: Painter, authorName: string | undefine
         `Searched the transactions ${line.from === "0x0" ? "from the beginning" : `after ${since}`} up to ${line.to}.`,
       ];
     }
+    case "brief":
     case "znode":
       return [line.path];
   }
