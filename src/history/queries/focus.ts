@@ -3,7 +3,7 @@ import { isInScope, type Scope } from "../history-types.ts";
 import type { Held } from "../replay/partial-tree.ts";
 import { heldFor } from "../replay/replay.ts";
 import { checkDepth } from "./depth-limit.ts";
-import { type Changed, isChangedBy } from "./operation.ts";
+import { type Changed, isChangedBy } from "./logged-operation.ts";
 
 /** The znodes that a query has to look at, however large the tree is. */
 export interface Focus {

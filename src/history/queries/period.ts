@@ -9,8 +9,9 @@ import { keysOfScope } from "../index/keys.ts";
 import { txnIn } from "../index/read-records.ts";
 import { completeSpan, replayAt } from "../replay/reach.ts";
 import { type Focus, focusOn, withQuotaUsage } from "./focus.ts";
-import { type Changed, listedPaths, setsOnlyData } from "./operation.ts";
+import type { Changed } from "./logged-operation.ts";
 import type { QueryContext } from "./query-context.ts";
+import { listedPaths, setsOnlyData } from "./session-txns.ts";
 
 /** With more changed paths than this, their list would need about as much memory as the subtree. */
 export const CHANGED_PATHS_MAX = 50_000;

@@ -22,10 +22,12 @@ import { checkQuery } from "./check-query.ts";
 import { type Focus, focusOnOperation } from "./focus.ts";
 import { grantedStart, rejectBefore } from "./granted-history.ts";
 import { HistoricalAccess } from "./historical-access.ts";
-import { changedByOthers, operationOf, widerPathOf } from "./operation.ts";
+import { widerPathOf } from "./logged-operation.ts";
+import { changedByOthers, operationOf } from "./operation.ts";
 import { CHANGED_PATHS_MAX, focusOnDifferences, focusOnUndo } from "./period.ts";
 import type { QueryContext } from "./query-context.ts";
 import { QueryTurns } from "./query-turns.ts";
+import { subtreeOfOtherDeletes } from "./recursive-delete.ts";
 import { differenceLines, stateLines } from "./states.ts";
 import { undoLines } from "./undo.ts";
 
@@ -97,6 +99,11 @@ export async function* runQuery(provided: HistoryQuery, options: QueryOptions): 
       const text = `${zxidText(to)} is one of ${txns} txns of one operation, from ${zxidText(first)} to ${zxidText(last)}. The plan reverts them together`;
       planNotes.push({ type: "note", text });
     }
+    const rest = operation.isInferred && (await subtreeOfOtherDeletes(archive, to, changed!, scope));
+    if (rest) {
+      const text = `The same session deleted other znodes in ${rest} just before or afterwards. This plan does not restore them`;
+      planNotes.push({ type: "note", text });
+    }
     from = (first - 1) as Zxid;
     to = last;
     rejectBefore(start, from, path);
@@ -114,7 +121,8 @@ export async function* runQuery(provided: HistoryQuery, options: QueryOptions): 
     changedPathsMax,
     turns: new QueryTurns(nextTurn),
   };
-  if (queryType === "changes") yield* new ChangeList(context, findActor, to).lines(from, query.last);
+  if (queryType === "changes")
+    yield* new ChangeList(context, findActor, to, query.detail === "brief").lines(from, query.last);
   else {
     if (queryType === "state") yield* stateLines(context, to);
     else if (queryType === "diff") {

@@ -125,6 +125,20 @@ describe("a recursive delete", () => {
     );
   });
 
+  test("that stopped between small txns says that the plan leaves the others", async () => {
+    const root = await newTree("/a", "/a/x", "/b", "/c");
+    const notesOf = async (zxid: number) =>
+      (await planOf(zxid)).flatMap((line) =>
+        line.type === "note" && line.text.includes("not restore") ? line.text : [],
+      );
+    const zxids: number[] = [];
+    for (const path of ["/a/x", "/a", "/b"]) zxids.push(await zk.delete(root + path).then(() => zk.lastZxid));
+    for (const zxid of zxids)
+      expect(await notesOf(zxid)).toEqual([expect.stringContaining(`in ${root} just`)]);
+    await zk.deleteAll(root);
+    expect(await notesOf(zxids[0]!)).toEqual([]);
+  });
+
   test("below a parent that the viewer may not list reveals neither names nor data", async () => {
     const root = await newTree("/hidden", "/hidden/x");
     await zk.setAcl(root, CREATOR_ACL);

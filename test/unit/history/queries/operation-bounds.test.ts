@@ -8,6 +8,10 @@ import { deleteBody, logged, session, setDataBody } from "../../../support/data/
 import { HistoryFixture } from "../../../support/history/history-fixture.ts";
 
 function bodyOf(word: string): TxnBody {
+  if (word.startsWith("*")) {
+    const paths = Array.from({ length: 100 }, (_, at) => `${word.slice(1)}${at}`);
+    return { type: OpCode.multi, txns: paths.map((path) => deleteBody(path)) } as TxnBody;
+  }
   if (word.startsWith("-")) return deleteBody(word.slice(1));
   if (word.startsWith("/")) return setDataBody(word, null, 1);
   return {
@@ -16,7 +20,10 @@ function bodyOf(word: string): TxnBody {
   };
 }
 
-/** Each word is a txn: a marker, a write, or with `-` a deletion. `other:` changes its session, and `@` sets the clock in seconds. */
+/**
+ * Each word is a txn: a marker, a write, with `-` a deletion, or with `*` a batch of deletions. `other:` changes its
+ * session, and `@` sets the clock in seconds.
+ */
 function txnsOf(script: string) {
   let timeMs = 0;
   return script.split(" ").map((text, at) => {
@@ -58,6 +65,11 @@ describe.each([1, 2, 100])("with %i txns in a log", (size) => {
       ],
     ],
     ["-/r/a /r/b -/r/b -/r", [[1], [3, 4]]],
+    ["*/r/a/x */r/b/x other:*/r/o /beat */r/b/y */r/c", [[1, 2, 5, 6], [3]]],
+    ["*/r/a */r/b */r/c@16 */r/d */s/a", [[1, 2], [3, 4], [5]]],
+    ["*/r/a /r/new */r/b -/r/single */r/c", [[1], [3], [4], [5]]],
+    ["*/r/a other:/r/a0 */r/a", [[1], [3]]],
+    ["begin */r/a end */r/b */r/c", [[2], [4, 5]]],
     ["-/rr/a -/r/a other:-/r/b -/r", [[1], [2, 4]]],
   ])("%s has the operations %j, from whichever txn they are sought", async (script, operations) => {
     const archive = await archiveOf(script);
