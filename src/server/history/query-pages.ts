@@ -26,6 +26,11 @@ export class QueryPages {
     this.#lines = lines;
   }
 
+  /** Whether the result has ended, or has been dropped. */
+  get isClosed(): boolean {
+    return this.#lines === undefined;
+  }
+
   /** Resolves with null after the last page, or if the rest was dropped. */
   async next(): Promise<Uint8Array | null> {
     this.#stopWatching();

@@ -112,6 +112,13 @@ test("a history query is repeated after a lost connection only before its first 
   expect(requestHistory.mock.calls.map(([{ action }]) => action)).toEqual([open, open, next]);
 });
 
+test("a history query fails if the servers keep closing the connection before its first page", async () => {
+  const replies = [...Array(20).fill("lost"), null];
+  const requestHistory = vi.fn(async () => replies.shift());
+  const pages = new HistoryPages(() => 2).read(idleFeedConnection({ requestHistory }), 1, "", NEVER_ABORTED);
+  await expect(collect(pages)).rejects.toThrow("lost 6 times before the server answered");
+});
+
 test("the lines of a history result may be split anywhere, and only the closing line completes it", async () => {
   const query = (pages: Uint8Array[]) => {
     const client = idleClient({ state: "connected", chroot: "/app", [HISTORY_PAGES]: () => pages });
