@@ -2,7 +2,7 @@ import { useSignal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
 import { useEffect, useLayoutEffect, useRef } from "preact/hooks";
 import type { Failure } from "../../src/dashboard/shared/api.ts";
-import { failureOf, isUnanswered, STOPPED, token } from "../state/api.ts";
+import { failureOf, isUnanswered, progress, STOPPED, token } from "../state/api.ts";
 import { guardRoute } from "../state/route.ts";
 import { reloadAll } from "../state/use-poll.ts";
 import { isSigningIn } from "../state/visitor.ts";
@@ -133,6 +133,11 @@ export function Dialog(props: DialogProps) {
           )}
         </div>
         {props.children}
+        {progress.value && (
+          <p class="hint" role="status">
+            {progress.value}…
+          </p>
+        )}
         {problem.value && <Notice tone="bad">{problem.value}</Notice>}
         {!isSignIn && <SignInEnded />}
         {asked.value && (

@@ -2,6 +2,7 @@ import { effect, signal } from "@preact/signals";
 import {
   type Envelope,
   type Failure,
+  type Heartbeat,
   type Pieces,
   type Responses,
   STREAM_END,
@@ -19,6 +20,9 @@ effect(() => remember("sessionStorage", "token", token.value));
 /** The cause of an operation's end, if the visitor has asked for it. */
 export const STOPPED = "You have stopped the operation.";
 
+/** What the back end is doing for a streamed call that has no piece to show yet. Only the calls of dialogs report it. */
+export const progress = signal("");
+
 /** A call that failed. */
 export class CallError extends Error implements Failure {
   readonly code: string;
@@ -34,13 +38,33 @@ export function failureOf(error: unknown): Failure {
   return error instanceof CallError ? error : { code: "INPUT", message: (error as Error).message };
 }
 
-/** Makes a call of the back end. Rejects with a {@link CallError}. */
+/** Makes a call of the back end, which may take any time unless it falls silent. Rejects with a {@link CallError}. */
 export async function call<Name extends keyof Responses>(
   name: Name,
   body: object = {},
+  abort?: AbortSignal,
 ): Promise<Responses[Name]> {
-  const response = await post(name, body, AbortSignal.timeout(name === "about" ? 8_000 : 30_000));
-  return unwrap(await response.text().catch(offline));
+  const stopper = new AbortController();
+  const stop = (): void => stopper.abort();
+  let timer: number | undefined;
+  const restartTimer = (): void => {
+    clearTimeout(timer);
+    timer = setTimeout(stop, name === "about" ? 8_000 : 30_000);
+  };
+  if (abort?.aborted) stop();
+  abort?.addEventListener("abort", stop);
+  restartTimer();
+  try {
+    let text = "";
+    for await (const part of textOf(await post(name, body, stopper.signal))) {
+      restartTimer();
+      text += part;
+    }
+    return unwrap(text.trimStart());
+  } finally {
+    clearTimeout(timer);
+    abort?.removeEventListener("abort", stop);
+  }
 }
 
 /** Makes a call whose response is streamed. Leaving the loop cancels the work on the server. */
@@ -52,19 +76,38 @@ export async function* stream<Name extends keyof Pieces>(
   const response = await post(name, body, abort);
   // A call that is rejected before it begins has an ordinary response.
   if (!response.headers.get("content-type")?.includes("ndjson")) unwrap(await response.text().catch(offline));
-  const reader = response.body!.pipeThrough(new TextDecoderStream()).getReader();
   let rest = "";
+  let reported = "";
+  // Other streams run at the same time, and must not erase this one's progress.
+  const report = (text: string): void => {
+    if (text !== reported) progress.value = reported = text;
+  };
   try {
-    for (;;) {
-      const { done, value } = await reader.read().catch(offline);
-      if (done) offline();
-      const lines = value.split("\n");
+    for await (const part of textOf(response)) {
+      const lines = part.split("\n");
       lines[0] = rest + lines[0];
       rest = lines.pop()!;
       for (const line of lines) {
         if (line === STREAM_END) return;
-        yield unwrap<Pieces[Name]>(line);
+        const isHeartbeat = line.startsWith('{"progress":');
+        report(isHeartbeat ? (JSON.parse(line) as Heartbeat).progress : "");
+        if (!isHeartbeat) yield unwrap<Pieces[Name]>(line);
       }
+    }
+    offline();
+  } finally {
+    report("");
+  }
+}
+
+/** Yields the body of a response as it arrives. Leaving the loop closes the connection. */
+async function* textOf({ body }: Response): AsyncIterable<string> {
+  const reader = (body ?? offline()).pipeThrough(new TextDecoderStream()).getReader();
+  try {
+    for (;;) {
+      const { done, value } = await reader.read().catch(offline);
+      if (done) return;
+      yield value;
     }
   } finally {
     await reader.cancel().catch(() => undefined);

@@ -30,10 +30,11 @@ export function reloadAll(): void {
 
 /**
  * Loads a value now, whenever the sign-in or one of `inputs` changes, and `interval` ms after each response. A hidden
- * tab loads nothing, so that a forgotten tab puts no load on the servers.
+ * tab loads nothing, so that a forgotten tab puts no load on the servers. `outdated` is aborted when nobody waits for
+ * the value any more, so that a costly call can end.
  */
 export function usePoll<T>(
-  load: (previous: T | undefined) => Promise<T>,
+  load: (previous: T | undefined, outdated: AbortSignal) => Promise<T>,
   interval: number | ((value: T | undefined) => number),
   inputs: readonly unknown[] = [],
 ): Polled<T> {
@@ -42,24 +43,24 @@ export function usePoll<T>(
   latest.current.load = load;
   // A layout effect sends the first request before the browser paints, and not a frame later.
   useLayoutEffect(() => {
-    let isStopped = isHidden.value;
+    const outdated = new AbortController();
     let timer: number | undefined;
     const run = async (): Promise<void> => {
       const { value: previous } = latest.current;
-      const result: Polled<T> = await latest.current.load(previous).then(
+      const result: Polled<T> = await latest.current.load(previous, outdated.signal).then(
         (value) => ({ value }),
         (error) => ({ value: previous, failure: failureOf(error) }),
       );
-      if (isStopped) return;
+      if (outdated.signal.aborted) return;
       latest.current.value = result.value;
       setPolled(result);
       const intervalMs = typeof interval === "number" ? interval : interval(result.value);
       const delayMs = result.failure ? Math.min(intervalMs * 2, RETRY_MS) : intervalMs;
       if (delayMs !== ONCE) timer = setTimeout(run, delayMs);
     };
-    if (!isStopped) void run();
+    if (!isHidden.value) void run();
     return () => {
-      isStopped = true;
+      outdated.abort();
       clearTimeout(timer);
     };
   }, [revision.value, isHidden.value, token.value, ...inputs]);

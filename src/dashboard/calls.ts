@@ -148,19 +148,20 @@ export const CALLS: { readonly [Name in keyof Responses]: (call: PageCall) => Pr
   count: async ({ client, validate }) => (await client()).countDescendants(validate(ARGUMENTS.path).path),
   quota: async ({ client, validate }) => readQuota(await client(), validate(ARGUMENTS.path).path),
   aclWarning: async ({ client }) => (await openRootWarning(await client())) ?? null,
-  async history({ client, validate }) {
+  async history({ client, validate, work }) {
     const { path, to } = validate(ARGUMENTS.history);
-    return readStops(await client(), path, to);
+    return readStops(await client(), path, to, work);
   },
-  deleted: async ({ client, validate }) => readDeletedChildren(await client(), validate(ARGUMENTS.path).path),
-  async versions({ client, validate }) {
+  deleted: async ({ client, validate, work }) =>
+    readDeletedChildren(await client(), validate(ARGUMENTS.path).path, work),
+  async versions({ client, validate, work }) {
     const { path, to } = validate(ARGUMENTS.history);
-    return readVersions(await client(), path, to);
+    return readVersions(await client(), path, to, work);
   },
   childRows: async ({ client, validate }) => readChildRows(await client(), validate(ARGUMENTS.paths).paths),
-  async past({ client, validate }) {
+  async past({ client, validate, work }) {
     const { path, at, after } = validate(ARGUMENTS.past);
-    return readHistorical(await client(), path, at, after);
+    return readHistorical(await client(), path, at, after, work);
   },
 
   async create({ client, validate }) {
@@ -233,11 +234,13 @@ export const STREAMS: {
     const { text, scope } = validate(ARGUMENTS.search);
     return limitWalks(search(client, text, scope));
   },
-  usage({ validate, limitWalks }, client) {
+  usage({ validate, limitWalks, work }, client) {
     const { path } = validate(ARGUMENTS.path);
     return limitWalks(
-      withProgress<Pieces["usage"]>(0, async (report, signal) =>
-        report(await measureUsage(client, path, { signal, onProgress: report })),
+      withProgress<Pieces["usage"]>(
+        0,
+        async (report, signal) => report(await measureUsage(client, path, { signal, onProgress: report })),
+        work,
       ),
     );
   },
@@ -247,18 +250,20 @@ export const STREAMS: {
     const query = validate(ARGUMENTS.childRange);
     return query.filter === "" ? readChildRange(client, query) : limitWalks(readChildRange(client, query));
   },
-  copy: ({ validate, limitWalks }, client) => limitWalks(copyOrMove(client, validate(ARGUMENTS.copy))),
-  restoreChoices: ({ validate, limitWalks }, client) =>
-    limitWalks(restoreChoices(client, validate(ARGUMENTS.restoreChoices).path)),
-  restorePlan: ({ validate, limitWalks }, client) =>
-    limitWalks(previewRestore(client, validate(ARGUMENTS.restorePlan))),
-  restore: ({ validate, limitWalks }, client) => limitWalks(restore(client, validate(ARGUMENTS.restore))),
-  setAclOfSubtree({ validate, limitWalks }, client) {
+  copy: ({ validate, limitWalks, work }, client) =>
+    limitWalks(copyOrMove(client, validate(ARGUMENTS.copy), work)),
+  restoreChoices: ({ validate, limitWalks, work }, client) =>
+    limitWalks(restoreChoices(client, validate(ARGUMENTS.restoreChoices).path, work)),
+  restorePlan: ({ validate, limitWalks, work }, client) =>
+    limitWalks(previewRestore(client, validate(ARGUMENTS.restorePlan), work)),
+  restore: ({ validate, limitWalks, work }, client) =>
+    limitWalks(restore(client, validate(ARGUMENTS.restore), work)),
+  setAclOfSubtree({ validate, limitWalks, work }, client) {
     const { acl, ...seen } = validate(ARGUMENTS.setAcl);
-    return limitWalks(setAclOfSubtree(client, seen, acl));
+    return limitWalks(setAclOfSubtree(client, seen, acl, work));
   },
-  delete({ validate, limitWalks }, client) {
+  delete({ validate, limitWalks, work }, client) {
     const { scope, ...seen } = validate(ARGUMENTS.delete);
-    return limitWalks(deleteZnodes(client, seen, scope));
+    return limitWalks(deleteZnodes(client, seen, scope, work));
   },
 };

@@ -11,6 +11,7 @@ import { SignIn } from "./login/sign-in.ts";
 import { Visitors } from "./login/visitors.ts";
 import type { DashboardUser } from "./shared/api.ts";
 import type { Caller, DashboardSite } from "./site.ts";
+import type { Work } from "./work.ts";
 
 /** What all calls of one dashboard share. */
 export interface Services {
@@ -32,6 +33,7 @@ export interface PageCall extends Services {
   readonly token: string;
   readonly operator: DashboardUser | null;
   readonly isLocal: boolean;
+  readonly work: Work;
   /** The body, checked against a row of `call-arguments.ts`. */
   validate<T>(table: { read(value: never, call: string): T }): T;
   /** The visitor's session. It is only opened for calls that need it. */

@@ -1,3 +1,4 @@
+import type { Responses } from "../../../src/dashboard/shared/api.ts";
 import { Card, Table } from "../../components/layout.tsx";
 import { Path, Text } from "../../components/links.tsx";
 import { call } from "../../state/api.ts";
@@ -8,7 +9,8 @@ import { authorOf } from "./history-cards.tsx";
 
 /** The children of a znode that were deleted last. Each is a link to its deletion, where it can be undone. */
 export function DeletedCard({ path }: { path: string }) {
-  const { deletions = [], since } = usePoll(() => call("deleted", { path }), ONCE).value ?? {};
+  const { deletions = [], since } =
+    usePoll<Responses["deleted"]>((_, outdated) => call("deleted", { path }, outdated), ONCE).value ?? {};
   if (deletions.length === 0 && since === undefined) return null;
   return (
     <Card title="Recently deleted children" note="newest first">

@@ -1,5 +1,5 @@
 import { useSignal } from "@preact/signals";
-import { useEffect, useLayoutEffect, useRef } from "preact/hooks";
+import { useEffect, useLayoutEffect, useMemo, useRef } from "preact/hooks";
 import type { Responses, Stop } from "../../../src/dashboard/shared/api.ts";
 import { Card } from "../../components/layout.tsx";
 import { Loaded, Loading, Notice } from "../../components/states.tsx";
@@ -15,8 +15,11 @@ import { VersionsCard } from "./versions-card.tsx";
 export function HistoryView({ path, at }: { path: string; at: string }) {
   const until = useSignal("now");
   const wanted = at === "now" ? Infinity : Number(at);
-  const polled = usePoll(
-    async () => ({ to: until.value, ...(await call("history", { path, to: until.value })) }),
+  const polled = usePoll<Responses["history"] & { to: string }>(
+    async (_, outdated) => ({
+      to: until.value,
+      ...(await call("history", { path, to: until.value }, outdated)),
+    }),
     ONCE,
     [until.value],
   );
@@ -122,10 +125,12 @@ function Slider(props: { path: string; stops: readonly Stop[]; linked: number; o
 function useHistory(path: string, stop: Stop) {
   const queue = useRef({ wanted: stop, done: Promise.resolve<unknown>(undefined) }).current;
   queue.wanted = stop;
+  const closing = useMemo(() => new AbortController(), []);
+  useEffect(() => () => closing.abort(), []);
   const load = async (): Promise<Responses["past"] & { stop: Stop }> => {
     if (queue.wanted.zxid !== stop.zxid) throw new Error("The slider has moved on.");
     const after = stop.changes === 0 ? undefined : String(Number(stop.zxid) - 1);
-    return { ...(await call("past", { path, at: stop.zxid, after })), stop };
+    return { ...(await call("past", { path, at: stop.zxid, after }, closing.signal)), stop };
   };
   return usePoll(() => (queue.done = queue.done.then(load, load)), ONCE, [stop.zxid]);
 }

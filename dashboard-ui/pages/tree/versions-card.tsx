@@ -1,4 +1,5 @@
 import { useSignal } from "@preact/signals";
+import type { Responses } from "../../../src/dashboard/shared/api.ts";
 import type { ChangeLine } from "../../../src/protocol/history.ts";
 import { Card, Table } from "../../components/layout.tsx";
 import { Text } from "../../components/links.tsx";
@@ -13,7 +14,11 @@ import { authorOf, Kind } from "./history-cards.tsx";
 /** The changes of one znode, newest first. Each is a link to the state that it left. */
 export function VersionsCard({ path, selected }: { path: string; selected: string }) {
   const until = useSignal("now");
-  const polled = usePoll(() => call("versions", { path, to: until.value }), ONCE, [until.value]);
+  const polled = usePoll<Responses["versions"]>(
+    (_, outdated) => call("versions", { path, to: until.value }, outdated),
+    ONCE,
+    [until.value],
+  );
   const page = (label: string, to: string) => (
     <button type="button" onClick={() => (until.value = to)}>
       {label}

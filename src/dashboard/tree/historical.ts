@@ -1,8 +1,9 @@
-import { sendHistoryQuery } from "../../client/feed/send-history-query.ts";
+import type { SendQuery } from "../../actions/undo/last-deletion.ts";
 import type { Client } from "../../client/index.ts";
 import type { ChangeLine, RangeLine } from "../../protocol/history.ts";
 import { LIMITS } from "../limits.ts";
 import type { Responses, Stop } from "../shared/api.ts";
+import { queriesOf, type Work } from "../work.ts";
 
 const STOPS_MAX = 1000;
 const VERSIONS_MAX = 100;
@@ -14,10 +15,18 @@ const COMPARED_BYTES = 64 * 1024;
 const COMPARED_CHANGES_MAX = 20;
 
 /** The stops of the slider: the newest txns that changed a subtree up to `to`, and the point just before them. */
-export async function readStops(client: Client, path: string, to: string): Promise<Responses["history"]> {
+export async function readStops(
+  client: Client,
+  path: string,
+  to: string,
+  work: Work = {},
+): Promise<Responses["history"]> {
   const stops: Stop[] = [];
   const notes: string[] = [];
-  for await (const line of sendHistoryQuery(client, {
+  for await (const line of queriesOf(
+    client,
+    work,
+  )({
     queryType: "changes",
     path,
     depth: -1,
@@ -35,7 +44,12 @@ export async function readStops(client: Client, path: string, to: string): Promi
 }
 
 /** The newest changes of one znode up to `to`, newest first and without their data. */
-export async function readVersions(client: Client, path: string, to: string): Promise<Responses["versions"]> {
+export async function readVersions(
+  client: Client,
+  path: string,
+  to: string,
+  work: Work = {},
+): Promise<Responses["versions"]> {
   const versions: ChangeLine[] = [];
   const query = {
     queryType: "changes",
@@ -45,17 +59,21 @@ export async function readVersions(client: Client, path: string, to: string): Pr
     last: VERSIONS_MAX + 1,
     dataBytesMax: 0,
   } as const;
-  for await (const line of sendHistoryQuery(client, query)) if (line.type === "change") versions.push(line);
+  for await (const line of queriesOf(client, work)(query)) if (line.type === "change") versions.push(line);
   return { versions: versions.slice(-VERSIONS_MAX).reverse(), hasMore: versions.length > VERSIONS_MAX };
 }
 
 /** The persistent children that the newest changes have deleted and not created again, newest first. */
-export async function readDeletedChildren(client: Client, path: string): Promise<Responses["deleted"]> {
+export async function readDeletedChildren(
+  client: Client,
+  path: string,
+  work: Work = {},
+): Promise<Responses["deleted"]> {
   const deletions = new Map<string, ChangeLine>();
   const query = { queryType: "changes", path, depth: 1, last: SEARCHED_MAX, dataBytesMax: 0 } as const;
   let searched = 0;
   let range: RangeLine | undefined;
-  for await (const line of sendHistoryQuery(client, query)) {
+  for await (const line of queriesOf(client, work)(query)) {
     if (line.type === "range") range = line;
     if (line.type === "change") searched++;
     if (line.type !== "change" || line.path === path) continue;
@@ -78,20 +96,26 @@ export async function readHistorical(
   path: string,
   at: string,
   after: string | undefined,
+  work: Work = {},
 ): Promise<Responses["past"]> {
+  const sendQuery = queriesOf(client, work);
   const [znodes, changes] = await Promise.all([
-    readZnodes(client, path, at),
-    after ? readChanges(client, path, after, at) : Promise.resolve<ChangeLine[]>([]),
+    readZnodes(sendQuery, path, at),
+    after ? readChanges(sendQuery, path, after, at) : Promise.resolve<ChangeLine[]>([]),
   ]);
   // A large txn may have pushed the znode's own change out of the list.
   if (after && changes.length === COMPARED_CHANGES_MAX && !changes.some((change) => change.path === path))
-    changes.unshift(...(await readChanges(client, path, after, at, 0)));
+    changes.unshift(...(await readChanges(sendQuery, path, after, at, 0)));
   return { znodes: znodes.slice(0, LIMITS.rowsMax), hasMore: znodes.length > LIMITS.rowsMax, changes };
 }
 
-async function readZnodes(client: Client, path: string, at: string): Promise<Responses["past"]["znodes"]> {
+async function readZnodes(
+  sendQuery: SendQuery,
+  path: string,
+  at: string,
+): Promise<Responses["past"]["znodes"]> {
   const znodes: Responses["past"]["znodes"][number][] = [];
-  for await (const line of sendHistoryQuery(client, {
+  for await (const line of sendQuery({
     queryType: "state",
     path,
     depth: -1,
@@ -105,14 +129,14 @@ async function readZnodes(client: Client, path: string, at: string): Promise<Res
 }
 
 async function readChanges(
-  client: Client,
+  sendQuery: SendQuery,
   path: string,
   from: string,
   to: string,
   depth = -1,
 ): Promise<ChangeLine[]> {
   const changes: ChangeLine[] = [];
-  for await (const line of sendHistoryQuery(client, {
+  for await (const line of sendQuery({
     queryType: "changes",
     path,
     depth,

@@ -8,13 +8,13 @@ import { applyUndo, dryRunUndo, planUndo, type UndoPlan, UndoStoppedError } from
 import { keepingAcls, undoExposure } from "../../actions/undo/undo-exposure.ts";
 import type { Raise } from "../../actions/undo/undo-schedule.ts";
 import { StalePlanError } from "../../actions/undo/undo-writer.ts";
-import { sendHistoryQuery } from "../../client/feed/send-history-query.ts";
 import type { Client } from "../../client/index.ts";
 import { HistoryError, type HistoryLine, type StepLine } from "../../protocol/history.ts";
 import { CallRejectedError, failureOf } from "../failure.ts";
 import { LIMITS } from "../limits.ts";
 import { EXAMPLES_MAX, type Omission, type Pieces, type RestorePreview } from "../shared/api.ts";
 import { REVERT_IN_HISTORY } from "../shared/page-import.ts";
+import { queriesOf, type Work } from "../work.ts";
 import { chosenDeletion, type Picks } from "./restore-choices.ts";
 import { withProgress } from "./with-progress.ts";
 import { tooLarge } from "./writes.ts";
@@ -39,15 +39,18 @@ export async function* previewRestore(
     zxid,
     ...target
   }: Target & { readonly from?: string | undefined; readonly zxid?: string | undefined },
+  work: Work = {},
 ): AsyncIterable<RestorePreview> {
+  const sendQuery = queriesOf(client, work);
   const isDeletion = (zxid ?? from) === undefined;
-  const deletion = isDeletion ? await chosenDeletion(client, target) : undefined;
+  const deletion = isDeletion ? await chosenDeletion(sendQuery, target) : undefined;
   if (isDeletion && deletion === undefined)
     throw new CallRejectedError("BADARGUMENTS", "A restore needs one of from, zxid and asOf.");
   const reverted =
     zxid === undefined ? { from: deletion?.from ?? from!, to: deletion?.to ?? "now" } : { zxid };
-  const { plan, preview } = await planWhole(client, target, reverted, deletion);
-  const { warnings } = await dryRunUndo(client, plan, new AbortController().signal);
+  const { plan, preview } = await planWhole(client, sendQuery, target, reverted, deletion);
+  work.report?.("Checking the plan");
+  const { warnings } = await dryRunUndo(client, plan, work.signal ?? new AbortController().signal);
   yield {
     ...preview,
     fromTime: deletion?.time ?? preview.fromTime,
@@ -68,11 +71,14 @@ export async function* restore(
       readonly zxid?: string | undefined;
       readonly widenAcls?: boolean | undefined;
     },
+  work: Work = {},
 ): AsyncIterable<Pieces["restore"]> {
+  const sendQuery = queriesOf(client, work);
   const { from, to, zxid } = request;
-  const deletion = await chosenDeletion(client, request);
+  const deletion = await chosenDeletion(sendQuery, request);
   const { root, plan, preview } = await planWhole(
     client,
+    sendQuery,
     request,
     zxid === undefined ? { from, to } : { zxid },
     deletion,
@@ -84,10 +90,15 @@ export async function* restore(
     );
   if (preview.widening !== undefined && !request.widenAcls)
     throw new CallRejectedError("CONFLICT", `${preview.widening}. Nothing was restored.`);
+  work.report?.("Checking the plan");
   let failedRaises: readonly Raise[] = [];
-  const progress = withProgress(0, async (onProgress, signal) => {
-    ({ failedRaises } = await applyUndo(client, root, plan, { signal, onProgress }));
-  });
+  const progress = withProgress(
+    0,
+    async (onProgress, signal) => {
+      ({ failedRaises } = await applyUndo(client, root, plan, { signal, onProgress }));
+    },
+    work,
+  );
   try {
     for await (const applied of progress) yield { applied, warnings: [] };
   } catch (error) {
@@ -120,15 +131,16 @@ interface Planned {
 /** Plans the whole of an operation, even if it reaches beyond the path that the visitor is looking at. */
 async function planWhole(
   client: Client,
+  sendQuery: SendQuery,
   target: Target,
   reverted: Reverted,
   choice: UndoChoice | undefined,
 ): Promise<Planned> {
-  const part = await planRestore(client, target, reverted, choice);
+  const part = await planRestore(client, sendQuery, target, reverted, choice);
   const path = part.plan.operationPath;
   if (path === undefined) return part;
   try {
-    const whole = await planRestore(client, { ...target, path, scope: "subtree" }, reverted);
+    const whole = await planRestore(client, sendQuery, { ...target, path, scope: "subtree" }, reverted);
     const note = `The operation has also changed znodes outside ${target.path}, and the plan includes them`;
     return { ...whole, preview: { ...whole.preview, notes: [note, ...whole.preview.notes] } };
   } catch (error) {
@@ -140,6 +152,7 @@ async function planWhole(
 
 async function planRestore(
   client: Client,
+  sendQuery: SendQuery,
   { path, scope, keepAcls }: Target,
   reverted: Reverted,
   choice: UndoChoice = { notes: [] },
@@ -150,7 +163,6 @@ async function planRestore(
   const listed = { conflict: 0, skipped: 0 };
   let size = 0;
   let bytes = 0;
-  const sendQuery: SendQuery = (query) => sendHistoryQuery(client, query);
   const lines = chosenPlan(
     sendQuery,
     {

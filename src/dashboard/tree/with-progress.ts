@@ -1,7 +1,13 @@
-/** Runs a task and yields the latest value that it has reported. The task is aborted when the consumer goes away. */
+import type { Work } from "../work.ts";
+
+/**
+ * Runs a task and yields the latest value that it has reported. The task is aborted when the consumer stops reading, or
+ * as soon as the visitor has gone.
+ */
 export async function* withProgress<T>(
   initial: T,
   task: (report: (value: T) => void, signal: AbortSignal) => Promise<unknown>,
+  { signal }: Work = {},
 ): AsyncIterable<T> {
   const consumer = new AbortController();
   let latest = initial;
@@ -10,7 +16,9 @@ export async function* withProgress<T>(
     latest = value;
     wake();
   };
-  const finished = task(report, consumer.signal).then(() => true);
+  const finished = task(report, AbortSignal.any([consumer.signal, ...(signal ? [signal] : [])])).then(
+    () => true,
+  );
   try {
     for (let isFinished = false; !isFinished; yield latest)
       isFinished = await Promise.race([

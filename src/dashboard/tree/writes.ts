@@ -11,6 +11,7 @@ import { CallRejectedError, failureOf } from "../failure.ts";
 import { LIMITS } from "../limits.ts";
 import { type AclProgress, EXAMPLES_MAX } from "../shared/api.ts";
 import { incompleteText } from "../shared/page-import.ts";
+import type { Work } from "../work.ts";
 import { LISTABLE } from "./reads.ts";
 import { withProgress } from "./with-progress.ts";
 
@@ -54,7 +55,7 @@ export async function checkUnchanged(
   if (zxidText(stat.czxid) !== seen.czxid || stat[field] !== seen.version)
     throw new CallRejectedError(
       "BADVERSION",
-      `Another client has changed ${seen.path} in the meantime. Your change was not made.`,
+      `Another client has changed ${seen.path} in the meantime. Your change was not made. To start from its present state, close this dialog and open it again.`,
     );
   return stat;
 }
@@ -64,6 +65,7 @@ export async function* deleteZnodes(
   client: Client,
   seen: Seen,
   scope: "znode" | "subtree",
+  work: Work = {},
 ): AsyncIterable<number> {
   const { path: root, version } = seen;
   checkDeletable(client, root);
@@ -73,19 +75,23 @@ export async function* deleteZnodes(
     yield 1;
     return;
   }
-  yield* withProgress(0, (onProgress, signal) =>
-    deleteSubtree(client, root, { signal, onProgress, czxid: stat.czxid }).catch((error: unknown) => {
-      // The usual advice to repeat an incomplete change would delete what the guard has just spared.
-      if (error instanceof IncompleteError && isCode(error.cause, "BADVERSION")) {
-        const details = incompleteText(error, `Look at the new ${root} before you delete it.`);
-        throw new CallRejectedError(
-          "BADVERSION",
-          `Another client has replaced ${root} in the meantime. ${details}`,
-        );
-      }
-      if (!isCode(error, "NOAUTH")) throw error;
-      throw new CallRejectedError("NOAUTH", `${failureOf(error)!.message} Nothing was deleted.`);
-    }),
+  work.report?.("Checking the subtree");
+  yield* withProgress(
+    0,
+    (onProgress, signal) =>
+      deleteSubtree(client, root, { signal, onProgress, czxid: stat.czxid }).catch((error: unknown) => {
+        // The usual advice to repeat an incomplete change would delete what the guard has just spared.
+        if (error instanceof IncompleteError && isCode(error.cause, "BADVERSION")) {
+          const details = incompleteText(error, `Look at the new ${root} before you delete it.`);
+          throw new CallRejectedError(
+            "BADVERSION",
+            `Another client has replaced ${root} in the meantime. ${details}`,
+          );
+        }
+        if (!isCode(error, "NOAUTH")) throw error;
+        throw new CallRejectedError("NOAUTH", `${failureOf(error)!.message} Nothing was deleted.`);
+      }),
+    work,
   );
 }
 
@@ -94,26 +100,31 @@ export function setAclOfSubtree(
   client: Client,
   seen: Seen,
   entries: readonly string[],
+  work: Work = {},
 ): AsyncIterable<AclProgress> {
   const started: AclProgress = { changed: 0, failed: 0, examples: [] };
-  return withProgress(started, async (report, signal) => {
-    const acl = aclOf(entries, seen.path);
-    const onProgress = (changed: number, total: number): void => {
-      if (total > LIMITS.subtreeZnodesMax) throw tooLarge(seen.path, "menagerie acl set -R");
-      report({ ...started, changed });
-    };
-    const targets = await planAclChange(client, seen.path, { signal, onProgress, width: LISTABLE });
-    await checkUnchanged(client, seen, "aversion");
-    const { changed, rejected } = await writeAcls(client, targets, acl, {
-      signal,
-      onProgress: (changed) => report({ ...started, changed }),
-    });
-    report({
-      changed,
-      failed: rejected.length,
-      examples: rejected.slice(0, EXAMPLES_MAX).map(({ path }) => path),
-    });
-  });
+  return withProgress(
+    started,
+    async (report, signal) => {
+      const acl = aclOf(entries, seen.path);
+      const onProgress = (changed: number, total: number): void => {
+        if (total > LIMITS.subtreeZnodesMax) throw tooLarge(seen.path, "menagerie acl set -R");
+        report({ ...started, changed });
+      };
+      const targets = await planAclChange(client, seen.path, { signal, onProgress, width: LISTABLE });
+      await checkUnchanged(client, seen, "aversion");
+      const { changed, rejected } = await writeAcls(client, targets, acl, {
+        signal,
+        onProgress: (changed) => report({ ...started, changed }),
+      });
+      report({
+        changed,
+        failed: rejected.length,
+        examples: rejected.slice(0, EXAMPLES_MAX).map(({ path }) => path),
+      });
+    },
+    work,
+  );
 }
 
 /** The error for a subtree that the dashboard would have to hold in memory. */

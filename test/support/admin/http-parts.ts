@@ -108,6 +108,7 @@ export function pageCall(body: object, overrides: Overrides<PageCall> = {}): Pag
     token: "",
     operator: null,
     isLocal: false,
+    work: {},
     validate: <T>(table: { read(body: unknown, call: string): T }) => table.read(body, "call"),
     client: async () => idleClient(),
   };

@@ -39,7 +39,7 @@ export class DashboardCaller {
   async #values(name: string, body: unknown) {
     const lines = (await text(await this.send(name, body)))
       .split("\n")
-      .filter((line) => line !== "" && line !== STREAM_END);
+      .filter((line) => line !== "" && line !== STREAM_END && !line.startsWith('{"progress":'));
     return lines.map((line) => {
       const { value, error } = JSON.parse(line);
       if (error !== undefined) throw new Error(`${error.code}: ${error.message}`);

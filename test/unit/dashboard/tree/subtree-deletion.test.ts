@@ -5,7 +5,7 @@ import { op } from "../../../../src/client/index.ts";
 import { previewRestore, restore } from "../../../../src/dashboard/tree/restore.ts";
 import { deleteZnodes } from "../../../../src/dashboard/tree/writes.ts";
 import { zxidText } from "../../../../src/protocol/zxid.ts";
-import { actionWorld, collect } from "../../../support/clients/action-world.ts";
+import { actionWorld, collect, lose } from "../../../support/clients/action-world.ts";
 
 const world = actionWorld();
 afterEach(() => vi.restoreAllMocks());
@@ -65,6 +65,16 @@ test("a deletion that a new root stops midway does not advise a repetition", asy
   expect(await world.size(path)).toBe(2);
 });
 
+test("a deletion whose visitor has gone during its check deletes nothing", async () => {
+  const path = await plantWide();
+  const { czxid, version } = (await world.zk.exists(path))!;
+  const gone = new AbortController();
+  beforeStep("check", async () => gone.abort());
+  const deletion = deleteZnodes(world.zk, { path, czxid: zxidText(czxid), version }, "subtree", gone);
+  await expect(collect(deletion)).rejects.toThrow();
+  expect(await world.size(path)).toBe(1002);
+});
+
 describe.each(["with", "without"])("%s comparisons, the deletion", (mode) => {
   beforeEach(() => {
     if (mode === "without") vi.spyOn(ServerOffer.prototype, "submit").mockResolvedValue(NOT_OFFERED);
@@ -89,6 +99,21 @@ describe.each(["with", "without"])("%s comparisons, the deletion", (mode) => {
     const path = await plantWide();
     beforeStep("delete", () => world.ann.deleteAll(path));
     expect(await run(path)).toBe(0);
+  });
+
+  test("that was stopped is undone as a whole", async () => {
+    const path = await world.plant(...Array.from({ length: 1600 }, (_, at) => `/${at}`));
+    const original = RootGuard.prototype.check;
+    let batches = 0;
+    vi.spyOn(RootGuard.prototype, "check").mockImplementation(function (this: RootGuard) {
+      return ++batches > 3 ? lose() : original.call(this);
+    });
+    await expect(run(path)).rejects.toThrow("1500 of 1601");
+    vi.restoreAllMocks();
+    const target = { path, scope: "subtree", zxid: zxidText((await world.zk.exists(path))!.pzxid) } as const;
+    const [preview] = await collect(previewRestore(world.zk, target));
+    await collect(restore(world.zk, { ...preview!, ...target }));
+    expect(await world.size(path)).toBe(1601);
   });
 
   test("is undone as a whole", async () => {
