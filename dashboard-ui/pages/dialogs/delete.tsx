@@ -21,7 +21,7 @@ export function DeleteDialog({ path, znode: { stat }, onClose }: ZnodeDialogProp
     await runOperation("delete", order, stop, {
       onPiece: (total) => (deleted.value = total),
       describe: () =>
-        `The deletion has removed at least ${plural(deleted.value, "znode")}. To finish it, press Delete again. To revert it on a Menagerie server, run \`menagerie undo ${shellWord(path)}\`.`,
+        `The deletion has removed at least ${plural(deleted.value, "znode")}. To finish it, press Delete again. To revert it on a Menagerie server, open the History of ${path} and press "Undo this change", or run \`menagerie undo ${shellWord(path)}\`.`,
     });
     openZnode(parentOf(path)!);
     return "close" as const;
@@ -43,8 +43,8 @@ export function DeleteDialog({ path, znode: { stat }, onClose }: ZnodeDialogProp
         {isSubtree && (
           <strong> and {below === undefined ? "everything" : plural(below, "znode")} below it</strong>
         )}
-        . On Menagerie servers you can restore it from History while the logs are retained, except for
-        ephemeral znodes.
+        . On Menagerie servers, an administrator can restore it from History while the logs are retained,
+        except for ephemeral znodes.
       </p>
       {stat.owner !== null && (
         <Notice tone="warn">

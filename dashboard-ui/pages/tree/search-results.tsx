@@ -12,12 +12,12 @@ import { validatePath } from "../../values/paths.ts";
 const RESULTS_MAX = 500;
 
 /** Searches the whole tree and shows what is found as it arrives. A new `run` searches again. */
-export function SearchResults({ text, run }: { text: string; run: number }) {
+export function SearchResults({ text, run, isMissing }: { text: string; run: number; isMissing: boolean }) {
   const inData = useSignal(false);
   return (
     <div class="results">
       <Check label="Also search in data" isOn={inData} />
-      {validatePath(text) === undefined && (
+      {isMissing && validatePath(text) === undefined && (
         <p class="hint">
           There is no such znode. If it was deleted, you can restore it at <PathLink path={text} />.
         </p>

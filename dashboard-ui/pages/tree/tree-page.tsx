@@ -19,6 +19,8 @@ export function TreePage() {
   const searched = useSignal("");
   /** Counts the searches, so that Enter repeats one. */
   const searches = useSignal(0);
+  /** Whether a server has said that the searched text is the path of no znode. */
+  const isMissing = useSignal(false);
   const { path, at } = route.value;
   useSignalEffect(() => {
     if (typed.value === "") searched.value = "";
@@ -27,10 +29,10 @@ export function TreePage() {
   const submit = async (event: Event): Promise<void> => {
     event.preventDefault();
     const text = typed.value.trim();
-    const [stat = "NONODE"] = text.startsWith("/")
-      ? await call("stats", { paths: [text] }).catch(() => [])
-      : [];
-    if (stat === "NONODE") [searched.value, searches.value] = [text, searches.value + 1];
+    const [stat] = text.startsWith("/") ? await call("stats", { paths: [text] }).catch(() => []) : [];
+    isMissing.value = stat === "NONODE";
+    if (stat === undefined || stat === "NONODE")
+      [searched.value, searches.value] = [text, searches.value + 1];
     else {
       typed.value = "";
       openZnode(text);
@@ -51,7 +53,9 @@ export function TreePage() {
           <form onSubmit={submit}>
             <Filter label="Search, or enter a path" text={typed} />
           </form>
-          {searched.value && <SearchResults text={searched.value} run={searches.value} />}
+          {searched.value && (
+            <SearchResults text={searched.value} run={searches.value} isMissing={isMissing.value} />
+          )}
           <TreeView model={model} selected={path} isHidden={searched.value !== ""} />
         </div>
         {at === undefined ? (

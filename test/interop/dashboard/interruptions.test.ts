@@ -239,7 +239,7 @@ describe("an operation", () => {
     [
       "delete",
       2,
-      /at least 2 znodes.*menagerie undo \/delete/,
+      /at least 2 znodes.*Undo this change.*menagerie undo \/delete/,
       async () => {
         await tab.press("Delete");
         await tab.answer("Delete", { 'Type "delete" to confirm': "delete" });
@@ -277,12 +277,12 @@ describe("an operation", () => {
     await tab.see(report);
   });
 
-  test("that imports can be stopped between two batches, and is finished by repeating it", async () => {
-    await plant("/imported", 0);
+  async function startImport(root: string): Promise<void> {
+    await plant(root, 0);
     const znodes = [{ path: "" }, ...Array.from({ length: 900 }, (_, at) => ({ path: `/n${at}` }))];
     const file = {
       format: "menagerie-znodes/1",
-      root: "/imported",
+      root,
       znodes: znodes.map((each) => ({ ...each, data: "" })),
     };
     await tab.press("Import");
@@ -295,6 +295,26 @@ describe("an operation", () => {
       });
     await tab.answer("Preview");
     await tab.see("Nothing has been written yet");
+  }
+
+  test("that imports says what it has done when its connection ends, and is undone as a whole", async () => {
+    await startImport("/cut");
+    let batches = 0;
+    await tab.page.route("**/api/importWrite", (route) => (++batches > 2 ? route.abort() : route.continue()));
+    await tab.answer("Import");
+    await tab.see(/unreachable.*At least \d+ of 900 znodes.*Undo this change/);
+    expect(await size("/cut")).toBeGreaterThan(1);
+    await tab.answer("Cancel");
+    await tab.press("History");
+    await tab.press("Undo this change");
+    await tab.see(/is one of \d+ txns of one operation/);
+    await tab.answer("Restore");
+    await closed();
+    expect(await size("/cut")).toBe(1);
+  });
+
+  test("that imports can be stopped between two batches, and is finished by repeating it", async () => {
+    await startImport("/imported");
     const held: Route[] = [];
     await tab.page.route("**/api/importWrite", (route) => void held.push(route), { times: 1 });
     await tab.answer("Import");
@@ -386,6 +406,22 @@ describe("the Tree page", () => {
       .getByRole("list", { name: "Matches" })
       .getByRole("link", { name: /name=订单/ })
       .waitFor();
+  });
+
+  test("does not call a znode missing while no server can be asked", async () => {
+    await tab.page.route(/api\/(stats|search)$/, (route) => route.abort());
+    await tab.search("/zookeeper/quota");
+    await tab.see("Stopped after");
+    expect(await tab.page.getByText("There is no such znode").count()).toBe(0);
+  });
+
+  test("says how to move a znode that was written while the dialog was open", async () => {
+    await plant("/written", 1);
+    await tab.press("Move to…");
+    await dialog().getByLabel("New path").waitFor();
+    await zk.set("/written", "new");
+    await tab.answer("Preview", { "New path": "/written-new" });
+    await tab.see("close this dialog and open it again");
   });
 
   test("leads from the path of a deleted znode to its restore", async () => {

@@ -48,7 +48,7 @@ test.each([
   expect([saved.stat.version, saved.data && Buffer.from(saved.data)]).toEqual([1, data]);
 });
 
-test("the preview warns if an import's target path differs from its source", async () => {
+test("the preview warns if an import would mix with the children of another znode", async () => {
   await using tab = await signedInAt("/");
   const file = { format: "menagerie-znodes/1", root: "/app", znodes: [{ path: "", data: "x" }] };
   const buffer = Buffer.from(JSON.stringify(file));
@@ -56,8 +56,12 @@ test("the preview warns if an import's target path differs from its source", asy
   await tab.page
     .getByLabel("Exported file")
     .setInputFiles({ name: "app.json", mimeType: "application/json", buffer });
+  await tab.answer("Preview");
+  await tab.see("Nothing has been written yet");
+  expect(await tab.page.getByLabel("Path for the root of the export").inputValue()).toBe("/app");
   for (const [target, warnings] of [
     ["/", 1],
+    ["/new-place", 0],
     ["/app", 0],
   ] as const) {
     await tab.answer("Preview", { "Path for the root of the export": target });
