@@ -19,12 +19,21 @@ export interface StoredPause {
 
 const PAUSE = options({ pausedBy: nonEmptyString.required(), pausedAtMs: integer({ from: 0 }).required() });
 
-/** The pause for a byte quota that is nearly full. Its text is shorter than a lock's, so it fits whenever a job can start. */
+/**
+ * The pause for a byte quota that is nearly full, and the shortest that the workers of release 0.11.0 obey. Its text is
+ * shorter than a lock's, so it fits whenever a job can start.
+ */
 const SHORTEST: StoredPause = { pausedBy: "?", pausedAtMs: 0 };
 const SHORTEST_TEXT = JSON.stringify(SHORTEST);
 const UNNAMED = "an unknown client (a full quota)";
 /** A pause competes with producers and locks for the room that finished jobs leave. */
 const ROOM = { triesMax: 40, intervalMs: 50 };
+const NO_BYTES =
+  `a hard quota has no room for the ${SHORTEST_TEXT.length} bytes of a pause, and no job can start either. ` +
+  `Raise it to ${SHORTEST_TEXT.length} bytes above its usage, which is too little for a job to start, and pause again`;
+const NO_ZNODE =
+  "a hard quota has no room for this znode, which a pause needs, and no job can start either. " +
+  "Raise it to one znode above its usage, which is too little for a job to start, and pause again";
 
 /** Returns undefined if this `taken` znode has no pause. */
 export function pauseOf(stored: Pick<GetResult, "data" | "stat"> | undefined): StoredPause | undefined {
@@ -62,7 +71,10 @@ export function storePause(
       if ((before === undefined) === (pause === undefined)) return before;
       if (before !== undefined && only !== undefined && !isSamePause(before, only)) return before;
       if (stored === undefined) {
-        for (const path of [items, locks]) await ensurePersistent(client, path, deadline);
+        for (const path of [items, locks])
+          await ensurePersistent(client, path, deadline).catch((error) => {
+            throw isCode(error, "QUOTAEXCEEDED") ? withHint(error as KeeperError, NO_ZNODE) : error;
+          });
         continue;
       }
       const { dataLength } = stored.stat;
@@ -76,17 +88,14 @@ export function storePause(
       } catch (error) {
         if (isCode(error, "BADVERSION", "NONODE")) continue;
         if (!isCode(error, "QUOTAEXCEEDED")) throw error;
-        if (++refusals > ROOM.triesMax) throw withRoomNamed(error as KeeperError);
+        if (++refusals > ROOM.triesMax) throw withHint(error as KeeperError, NO_BYTES);
         if (refusals > 1) await deadline.pause(ROOM.intervalMs);
       }
     }
   });
 }
 
-function withRoomNamed({ code, codeNumber, path, op, zxid }: KeeperError): KeeperError {
-  const hint =
-    `a hard quota has no room for the ${SHORTEST_TEXT.length} bytes of a pause, and no job can start either. ` +
-    `Raise it to ${SHORTEST_TEXT.length} bytes above its usage, which is too little for a job to start, and pause again`;
+function withHint({ code, codeNumber, path, op, zxid }: KeeperError, hint: string): KeeperError {
   return new KeeperError({ code, codeNumber, path, op, zxid, hint });
 }
 

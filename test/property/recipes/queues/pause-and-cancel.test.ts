@@ -124,6 +124,28 @@ it("a byte quota that lets jobs start refuses neither a pause nor its end", asyn
   await runScript(server.clock, 60_000, script());
 });
 
+it("a pause needs no free znode, unless no worker has ever run", async () => {
+  const server = new TappedServer(1, { enforcesQuota: true });
+  const a = server.connect("a");
+  const limits = `/zookeeper/quota${P}/zookeeper_limits`;
+  const limitOf = (count: number) => `count=-1,bytes=-1=;countHardLimit=${count}`;
+  const script = async () => {
+    await open(a).put(1);
+    await a.zk.createAll(limits, { data: limitOf(3) });
+    await a.zk.create(`/zookeeper/quota${P}/zookeeper_stats`, { data: "count=0,bytes=0" });
+    await expect(open(a).pause()).rejects.toMatchObject({
+      code: "QUOTAEXCEEDED",
+      message: expect.stringContaining("one znode above its usage"),
+    });
+    await a.zk.set(limits, limitOf(4));
+    await open(a).pause();
+    await open(a).resume();
+    await open(a).pause({ identifier: "Ann" });
+    expect((await a.zk.getText(`${P}/taken`)).value).toContain("Ann");
+  };
+  await runScript(server.clock, 60_000, script());
+});
+
 scenario("null data, as other clients store it, is no pause", async (a) => {
   await open(a).put(1);
   await a.zk.create(`${P}/taken`);
