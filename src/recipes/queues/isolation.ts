@@ -17,7 +17,7 @@ export class Isolation {
   /** Returns the function that ends the admission, or undefined if the attempt has to wait. */
   admit(worker: object, kind: AttemptKind): (() => void) | undefined {
     if (kind === "first") return () => {};
-    if (this.#conflicts(worker, kind)) return undefined;
+    if (this.conflicts(worker, kind)) return undefined;
     const attempt = { worker, kind };
     this.#admitted.add(attempt);
     return () => {
@@ -28,15 +28,20 @@ export class Isolation {
   /** Calls `listener` when such an attempt would be admitted. Returns a function that removes the listener. */
   onAdmissible(worker: object, kind: AttemptKind, listener: () => void): () => void {
     return this.#ended.on(() => {
-      if (!this.#conflicts(worker, kind)) listener();
+      if (!this.conflicts(worker, kind)) listener();
     });
   }
 
-  #conflicts(worker: object, kind: AttemptKind): boolean {
+  conflicts(worker: object, kind: AttemptKind): boolean {
+    if (kind === "first") return false;
     for (const other of this.#admitted)
       if (other.worker !== worker && areExclusive(kind, other.kind)) return true;
     return false;
   }
+}
+
+export function runsAlone(kind: AttemptKind): boolean {
+  return kind === "suspect" || kind === "extra";
 }
 
 function areExclusive(one: AttemptKind, other: AttemptKind): boolean {

@@ -2,8 +2,9 @@ import type { Client, GetResult } from "../../client/index.ts";
 import { PREFETCH_OFFER } from "../../protocol/children-scan.ts";
 import { childOf, parentOf } from "../../protocol/path.ts";
 import { createOwned } from "../holds/owned-znode.ts";
-import { Deadline } from "../shared/deadline.ts";
+import type { Deadline } from "../shared/deadline.ts";
 import { abandonOwned, type OwnedZnode } from "../shared/deletion.ts";
+import { retryAcrossSessions } from "../shared/retry.ts";
 import { readZnode } from "../shared/znode-calls.ts";
 import { hexGuid } from "../shared/znode-path.ts";
 import { lockingPaths } from "./lock-item.ts";
@@ -11,18 +12,20 @@ import { MARKER_PREFIX } from "./queue-reads.ts";
 
 /** A job as it was read without a lock. */
 export interface ReadJob extends GetResult {
-  /** The path of the worker's marker, if it had one before the read. */
+  readonly path: string;
+  /** The path of the worker's marker, which is older than the read, if the server needs one. */
   readonly marker: string | undefined;
 }
 
 /** The most data that is read ahead, judged by the size of the latest job. */
 const AHEAD_BYTES_MAX = 4 * 1024 * 1024;
+const AHEAD_COUNT_MAX = 256;
 
 /**
  * Reads the jobs that a worker is about to claim.
  *
  * A claim writes the job's data back, which must not reach a new job with the same name in a queue that was created
- * again. Menagerie's servers compare the czxid in that txn. For other servers, a worker with a backlog keeps an
+ * again. Menagerie's servers compare the czxid in that txn. For other servers, a worker keeps an
  * ephemeral marker among the locks, which is deleted with the queue, and its claims check for that.
  */
 export class JobReads {
@@ -31,26 +34,33 @@ export class JobReads {
   readonly #client: Client;
   readonly #locks: string;
   readonly #ahead = new Map<string, Promise<ReadJob>>();
-  #marker: { znode?: OwnedZnode } | undefined;
-  #aheadMax = Number.POSITIVE_INFINITY;
+  #marker: Promise<OwnedZnode> | undefined;
+  #markerPath: string | undefined;
+  #aheadMax = AHEAD_COUNT_MAX;
 
   constructor(client: Client, queue: string) {
     this.#client = client;
     this.#locks = lockingPaths(queue).locks;
   }
 
-  /** Starts to read these children of `items`, and forgets its others. */
+  /** Starts to read these children of `items`, and forgets the earlier ones. An empty list forgets all of them. */
   readAhead(items: string, names: readonly string[], deadline: Deadline): void {
-    const paths = new Set(names.slice(0, this.#aheadMax).map((name) => childOf(items, name)));
-    for (const path of this.#ahead.keys())
-      if (!paths.has(path) && parentOf(path) === items) this.#ahead.delete(path);
-    if (this.needsMarker && paths.size > 0) this.#mark();
+    const paths = names.slice(0, this.#aheadMax).map((name) => childOf(items, name));
+    for (const path of this.#ahead.keys()) {
+      // Batches differ in size, so a later job is kept, or it would be read again.
+      const isKept = path >= paths[0]! && (this.#ahead.size <= this.#aheadMax || paths.includes(path));
+      if (!isKept && parentOf(path) === items) this.#ahead.delete(path);
+    }
     for (const path of paths) {
       if (this.#ahead.has(path)) continue;
       const read = this.#read(path, deadline);
       read.catch(() => {});
       this.#ahead.set(path, read);
     }
+  }
+
+  has(path: string): boolean {
+    return this.#ahead.has(path);
   }
 
   /** Each read serves one claim, because a claim that fails shows that the job has changed. */
@@ -64,38 +74,35 @@ export class JobReads {
     this.#ahead.clear();
   }
 
-  /** Also deletes the marker, which other workers take for a sign that this one is busy. */
-  reset(): void {
+  /** Makes the next read create a new marker, if the one at this path is still in use. */
+  forgetMarker(path: string | undefined): void {
+    if (path === this.#markerPath) this.close();
+  }
+
+  close(): void {
     this.forgetJobs();
-    if (this.#marker?.znode !== undefined) abandonOwned(this.#client, this.#marker.znode);
-    this.#marker = undefined;
+    this.#marker?.then((znode) => abandonOwned(this.#client, znode)).catch(() => {});
+    this.#marker = this.#markerPath = undefined;
   }
 
   async #read(path: string, deadline: Deadline): Promise<ReadJob> {
-    const marker = this.#marker?.znode?.path;
+    const marker = this.needsMarker ? (await (this.#marker ??= this.#mark(deadline))).path : undefined;
     this.#client[PREFETCH_OFFER]();
     const stored = await readZnode(this.#client, path, deadline);
-    this.#aheadMax = Math.ceil(AHEAD_BYTES_MAX / stored.stat.dataLength);
-    return { ...stored, marker };
+    this.#aheadMax = Math.min(AHEAD_COUNT_MAX, Math.ceil(AHEAD_BYTES_MAX / stored.stat.dataLength));
+    return { ...stored, path, marker };
   }
 
-  #mark(): void {
-    if (this.#marker !== undefined) return;
-    const marker: { znode?: OwnedZnode } = {};
-    this.#marker = marker;
-    const options = {
-      prefix: MARKER_PREFIX + hexGuid(),
-      mode: "ephemeral",
-      data: "",
-      parentMode: "persistent",
-    } as const;
-    createOwned(this.#client, this.#locks, options, new Deadline(`marking ${this.#locks}`)).then(
-      (znode) => {
-        if (this.#marker === marker) marker.znode = znode;
-        else abandonOwned(this.#client, znode);
-      },
-      // Without a marker, a claim only takes one more round trip.
-      () => {},
+  #mark(deadline: Deadline): Promise<OwnedZnode> {
+    const prefix = MARKER_PREFIX + hexGuid();
+    const path = (this.#markerPath = childOf(this.#locks, prefix));
+    const options = { prefix, mode: "ephemeral", data: "", parentMode: "persistent" } as const;
+    const created = retryAcrossSessions(
+      this.#client,
+      () => createOwned(this.#client, this.#locks, options, deadline),
+      deadline,
     );
+    created.catch(() => this.forgetMarker(path));
+    return created;
   }
 }

@@ -2,7 +2,8 @@ import {
   type Client,
   type GetResult,
   InvalidDataError,
-  type KeeperError,
+  KeeperError,
+  MisuseError,
   type Stat,
   type Zxid,
 } from "../../client/index.ts";
@@ -14,15 +15,15 @@ import type { Deadline } from "../shared/deadline.ts";
 import type { ErrorSink } from "../shared/report.ts";
 import { ValueFormat, type ValueOptions } from "../shared/value-format.ts";
 import { Wakeup } from "../shared/wakeup.ts";
-import { readStat, readZnode } from "../shared/znode-calls.ts";
-import { claimJob, StaleRead } from "./claim-job.ts";
+import { childrenIfExists, readZnode } from "../shared/znode-calls.ts";
+import { type ClaimContext, claimJob, StaleRead } from "./claim-job.ts";
 import { InvalidItems } from "./item-values.ts";
 import { JobIndex } from "./job-index.ts";
 import { JobReads, type ReadJob } from "./job-reads.ts";
-import { lockItem, lockingPaths } from "./lock-item.ts";
+import { lockingPaths } from "./lock-item.ts";
 import { Moment } from "./moment.ts";
 import type { Batch, Claim } from "./queue-consumer.ts";
-import type { PauseWatch } from "./queue-pause.ts";
+import { locksAmong } from "./queue-reads.ts";
 import type { TakenItem } from "./taken-item.ts";
 import { QUEUE_ZNODES } from "./worker-layout.ts";
 
@@ -31,16 +32,27 @@ type Decoded<T> = { readonly value: T } | { readonly error: unknown };
 
 export type TakenJob<T> = TakenItem<Decoded<T>>;
 
-export interface ClaimedJob<T> {
+/** What a worker will do with a job once it has claimed it. Without `leave`, the job has to wait. */
+export interface Admission {
+  /** Frees the job's place in the process, if the worker handles it at once. */
+  readonly leave?: (() => void) | undefined;
+  /** Whether the handler will run, so that the claim has to count an attempt. */
+  readonly isAttempt?: boolean;
+  /** Whether the jobs behind this one have to wait too. */
+  readonly endsBatch?: boolean;
+}
+
+export interface ClaimedJob<T> extends Admission {
   readonly job: TakenJob<T>;
-  /** What `admit` has returned, if the claim has counted an attempt. Otherwise the job is only locked. */
-  readonly leave?: () => void;
+  /** Why the servers have refused to count the attempt, if they have. */
+  readonly refusal?: unknown;
+  /** Unlocks a job that has waited, and claims it for an attempt before a rival can learn of that. */
+  claimAgain(): Promise<TakenJob<T> | undefined>;
 }
 
 /** What a worker can take. */
 export interface Slots extends Pick<Batch<never>, "size" | "isParallel"> {
-  /** If an attempt at this job can start at once, admits it and returns the function that ends the admission. */
-  admit(job: Stat): (() => void) | undefined;
+  admit(job: Stat, isValid: boolean): Admission;
 }
 
 /** A job that is ready for its claim, or the reason why it is not. */
@@ -99,7 +111,7 @@ export class JobSource<T> {
     if (performance.now() > this.#lastBatchMs + READS_KEPT_MS) this.#reads.forgetJobs();
     const batchOf = (queue: string) => this.#batchOf(queue, slots, isEager, deadline);
     for (; ; isEager = false) {
-      if (this.pause.check === undefined) this.#reads.reset();
+      if (this.#index.pause.check === undefined) this.#reads.forgetJobs();
       let jobs: ClaimedJob<T>[] | undefined;
       try {
         jobs = await this.#index.claim(batchOf, deadline);
@@ -113,7 +125,7 @@ export class JobSource<T> {
         this.#lastBatchMs = performance.now();
         return jobs;
       }
-      this.#reads.reset();
+      this.#reads.forgetJobs();
       if (this.#onInvalid !== "wait" || this.#rejectedZxid <= this.#abandonedZxid)
         await this.#changed.wait(deadline);
       else if (await this.#staysIdle(deadline)) {
@@ -123,13 +135,9 @@ export class JobSource<T> {
     }
   }
 
-  get pause(): PauseWatch {
-    return this.#index.pause;
-  }
-
   close(): void {
     this.#index.close();
-    this.#reads.reset();
+    this.#reads.close();
   }
 
   /** Waits for a change. Resolves with true if there is none for `IDLE_MS`, and no worker is busy with a job. */
@@ -148,54 +156,36 @@ export class JobSource<T> {
       off();
     }
     for (const queue of [this.#path, childOf(this.#path, QUEUE_ZNODES.delayed)])
-      isIdle &&= !(await readStat(this.#client, lockingPaths(queue).locks, deadline))?.numChildren;
+      isIdle &&=
+        locksAmong((await childrenIfExists(this.#client, lockingPaths(queue).locks, deadline)) ?? []).size ===
+        0;
     return isIdle;
   }
 
   #batchOf(queue: string, slots: Slots, isEager: boolean, deadline: Deadline): Batch<ClaimedJob<T>> {
     const paths = lockingPaths(queue);
-    const context = {
-      ...paths,
-      client: this.#client,
-      reads: this.#reads,
-      pause: this.pause,
-      hold: this.#hold,
-    };
+    const { pause } = this.#index;
+    const context = { client: this.#client, locks: paths.locks, reads: this.#reads, pause, hold: this.#hold };
     let candidates = new Map<string, PromiseSettledResult<Candidate<T>>>();
-    /** Whether an earlier job of the batch has to wait, so that the others must not start before it. */
-    let isWaiting = false;
+    let hasEnded = false;
     const claim = async (name: string): Promise<Claim<ClaimedJob<T>>> => {
       const candidate = candidates.get(name)!;
       if (candidate.status === "rejected") throw candidate.reason;
       if (typeof candidate.value === "string") return candidate.value;
-      if (this.pause.check === undefined) throw new StaleRead();
+      if (hasEnded) throw new StaleRead();
       const { read, decoded } = candidate.value;
-      const isGuarded = read.marker !== undefined || !this.#reads.needsMarker;
-      const leave = isWaiting || !isGuarded || "error" in decoded ? undefined : slots.admit(read.stat);
-      isWaiting = leave === undefined;
-      if (leave !== undefined) {
-        const claimed = await claimJob(context, name, read, decoded, deadline).catch((error) => {
-          leave();
-          throw error;
-        });
-        if (typeof claimed === "object") return { item: { job: claimed.item, leave } };
-        leave();
-        if (claimed !== "refused") return claimed;
-      }
-      // A job that cannot start yet keeps its turn with the lock alone, as it does during a backoff.
-      const decode = async (path: string, stored: GetResult) =>
-        stored.stat.mzxid === read.stat.mzxid ? [decoded] : this.#decode(path, stored);
-      const locking = { ...paths, decodesFirst: false, readsAhead: true, hold: this.#hold, decode };
-      const locked = await lockItem(this.#client, locking, name, deadline).catch((error) =>
+      const admission = slots.admit(read.stat, "value" in decoded);
+      hasEnded = admission.endsBatch === true;
+      return claimAdmitted(context, read, decoded, admission, deadline).catch((error) =>
         this.#skipIfPrivate(paths.items, name, error, deadline),
       );
-      return typeof locked === "object" ? { item: { job: locked.item } } : locked;
     };
     return {
       size: () => Math.min(slots.size(), Math.floor(this.#batchMax)),
       isParallel: slots.isParallel === true,
       isEager,
       readAhead: (names) => this.#reads.readAhead(paths.items, names, deadline),
+      isUnread: (name) => !this.#reads.has(childOf(paths.items, name)),
       prepare: async (names, unlockedZxid) => {
         const results = await Promise.allSettled(
           names.map((name) => this.#read(paths.items, name, unlockedZxid, deadline)),
@@ -204,7 +194,7 @@ export class JobSource<T> {
         const failed = results.findIndex(({ status }) => status === "rejected");
         if (failed >= 0) results.fill(results[failed]!, failed);
         candidates = new Map(names.map((name, at) => [name, results[at]!]));
-        isWaiting = false;
+        hasEnded = false;
       },
       claim,
     };
@@ -219,7 +209,7 @@ export class JobSource<T> {
     const path = childOf(items, name);
     try {
       const read = await this.#reads.take(path, deadline);
-      // A rival has started the job since. It would look interrupted, and make the jobs behind it wait.
+      // A rival has started the job since, so a claim would be wasted.
       if (unlockedZxid !== undefined && read.stat.version > 0 && read.stat.mzxid > unlockedZxid)
         return "missed";
       const [decoded] = (await deadline.until(this.#decode(path, read))) ?? [];
@@ -252,4 +242,32 @@ export class JobSource<T> {
       return undefined;
     }
   };
+}
+
+async function claimAdmitted<T>(
+  context: ClaimContext,
+  read: ReadJob,
+  decoded: Decoded<T>,
+  admission: Admission & Pick<ClaimedJob<T>, "refusal">,
+  deadline: Deadline,
+): Promise<Claim<ClaimedJob<T>>> {
+  const claim = (isAttempt: boolean) => claimJob(context, read, decoded, isAttempt, deadline);
+  let job: TakenJob<T> | undefined;
+  try {
+    job = await claim(admission.isAttempt === true);
+  } catch (refusal) {
+    // A job that cannot be written waits with its lock, so that it does not hold up the others.
+    const isOwn =
+      refusal instanceof MisuseError || (refusal instanceof KeeperError && refusal.path === read.path);
+    if (!admission.isAttempt || !isOwn) throw refusal;
+    return claimAdmitted(context, read, decoded, { refusal }, deadline);
+  } finally {
+    if (job === undefined) admission.leave?.();
+  }
+  if (job === undefined) return "missed";
+  const claimAgain = async (): Promise<TakenJob<T> | undefined> => {
+    await deadline.until(job.release());
+    return claim(true).catch((error) => (error instanceof StaleRead ? undefined : Promise.reject(error)));
+  };
+  return { item: { ...admission, job, claimAgain } };
 }

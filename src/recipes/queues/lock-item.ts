@@ -22,8 +22,6 @@ export interface ItemLocking<T> {
   readonly locks: string;
   /** Set if an item may be skipped. Locking and unlocking such an item would wake every consumer, again and again. */
   readonly decodesFirst: boolean;
-  /** Sends the read together with the lock. That saves a round trip, but wastes the read if the item is taken. */
-  readonly readsAhead?: boolean;
   readonly hold: HoldOptions;
   /** Resolves with the value as the only element, or with undefined to skip the item. */
   readonly decode: (path: string, stored: GetResult) => Promise<readonly T[] | undefined>;
@@ -32,7 +30,7 @@ export interface ItemLocking<T> {
 /** Locks and reads an item in the layout of kazoo's LockingQueue. */
 export async function lockItem<T>(
   client: Client,
-  { items, locks, decodesFirst, readsAhead, hold, decode }: ItemLocking<T>,
+  { items, locks, decodesFirst, hold, decode }: ItemLocking<T>,
   name: string,
   deadline: Deadline,
 ): Promise<Claim<TakenItem<T>>> {
@@ -45,16 +43,12 @@ export async function lockItem<T>(
     const early = decodesFirst ? await read() : undefined;
     let values = early && (await deadline.until(decode(path, early)));
     if (early !== undefined && values === undefined) return "skipped";
-    let ahead: Promise<GetResult | undefined> | undefined;
-    lock = await retryOverload(() => {
-      const call = { ...deadline.options, retry: false };
-      const locked = tryCreateOwned(client, childOf(locks, name), hexGuid(), deadline);
-      // A connection loss that makes the create repeat also fails this read, so its result always follows the lock.
-      if (readsAhead) ahead = client.get(path, call).catch(() => undefined);
-      return locked;
-    }, deadline);
+    lock = await retryOverload(
+      () => tryCreateOwned(client, childOf(locks, name), hexGuid(), deadline),
+      deadline,
+    );
     if (lock === undefined) return "missed";
-    const stored = (await ahead) ?? (await read());
+    const stored = await read();
     if (stored.stat.mzxid !== early?.stat.mzxid) values = await deadline.until(decode(path, stored));
     if (values !== undefined) {
       const entry = { path, data: stored.data ?? new Uint8Array(0), value: values[0]!, stat: stored.stat };

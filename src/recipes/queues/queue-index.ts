@@ -85,6 +85,11 @@ export class QueueIndex {
     this.#claimed = [...this.#claimed, name].slice(-LOOKAHEAD);
   }
 
+  /** Leaves out these items until the next update. */
+  addLocks(names: ReadonlySet<string>): void {
+    this.#locked = this.#locked.union(names);
+  }
+
   /** Adds the new items, and removes deleted ones until the first `size` candidates that are not `skipped` exist. */
   async update(
     skipped: ReadonlySet<string>,

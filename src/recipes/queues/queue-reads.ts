@@ -107,7 +107,8 @@ export class QueueReads {
   }
 }
 
-function locksAmong(names: readonly string[]): Set<string> {
+/** The children of the locks' parent without the workers' markers. */
+export function locksAmong(names: readonly string[]): Set<string> {
   return new Set(names.filter((name) => !name.startsWith(MARKER_PREFIX)));
 }
 

@@ -12,7 +12,7 @@ import { isCode } from "../../protocol/is-code.ts";
 import { Hold, type HoldOptions } from "../holds/hold.ts";
 import { type Deadline, startDeadline, type WaitOptions } from "../shared/deadline.ts";
 import type { OwnedZnode } from "../shared/deletion.ts";
-import { isInterrupted, outcomeOf } from "../shared/retry.ts";
+import { outcomeOf } from "../shared/retry.ts";
 import { identify, keepOutcomeOf, writeTo } from "../shared/writes.ts";
 
 /** An item as it was when it was locked. */
@@ -40,15 +40,16 @@ export class TakenItem<T = Uint8Array> implements AsyncDisposable {
   readonly #client: Client;
   readonly #hold: Hold;
   /** The version that a worker has written. A new item has another, even if it has this name after a deletion. */
-  #version: number | undefined;
+  readonly #version: number | undefined;
   /** The error of an attempt to consume that may have been applied, until a call has found out. */
   #unanswered: unknown;
-  #isIdle = false;
+  #isIdle: boolean;
 
   /** @internal */
   constructor(client: Client, entry: Entry<T>, lock: OwnedZnode, options: HoldOptions) {
     const { path, data, value, stat, isCounted } = entry;
     if (isCounted) this.#version = stat.version + 1;
+    this.#isIdle = lock.stat.version > 0;
     this.value = value;
     this.stat = stat;
     this.takenAtMs = lock.stat.ctime;
@@ -56,11 +57,6 @@ export class TakenItem<T = Uint8Array> implements AsyncDisposable {
     this.path = path;
     this.#client = client;
     this.#hold = new Hold(client, lock, options);
-  }
-
-  /** @internal Whether an attempt has been counted under this lock. */
-  get isCounted(): boolean {
-    return this.#version !== undefined;
   }
 
   /** Aborted with a `LostError` when the lock may have been lost, so that another consumer could take the item. */
@@ -92,7 +88,7 @@ export class TakenItem<T = Uint8Array> implements AsyncDisposable {
       return false;
     }
     const txn = [
-      op.delete(hold.path, { version: 0 }),
+      op.delete(hold.path, { version: hold.znode.stat.version }),
       op.delete(this.path, { version: this.#version }),
       ...operations,
     ];
@@ -119,28 +115,6 @@ export class TakenItem<T = Uint8Array> implements AsyncDisposable {
     // The item is gone. While our session and its lock lasted, no other consumer can have removed it.
     if (hadSession) return true;
     throw unanswered;
-  }
-
-  /**
-   * @internal Increments the version of the item's znode. Resolves with false if the item is no longer ours, or one of
-   * the `checks` fails.
-   */
-  async incrementVersion(...checks: readonly WriteOp[]): Promise<boolean> {
-    const operations = [
-      ...checks,
-      op.check(this.#hold.path),
-      op.set(this.path, this.data, { version: this.stat.version }),
-    ];
-    // A write whose reply was lost is not repeated. The worker gives the job back instead.
-    if (!this.#hold.isHeld) return false;
-    try {
-      await this.#client.multi(operations, { deadlineMs: Number.POSITIVE_INFINITY });
-      this.#version = this.stat.version + 1;
-      return this.#hold.isHeld;
-    } catch (error) {
-      if (isCode(error, "NONODE", "BADVERSION") || isInterrupted(this.#client, error)) return false;
-      throw error;
-    }
   }
 
   /**

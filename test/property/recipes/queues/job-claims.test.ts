@@ -1,8 +1,10 @@
 // A worker reads jobs before it locks them, so a claim must notice everything that has changed since.
 import { describe, expect } from "vitest";
-import type { Client } from "../../../../src/client/index.ts";
+import { z } from "zod";
+import { type Client, parseAcl } from "../../../../src/client/index.ts";
 import { MULTI_IF_UNCHANGED } from "../../../../src/protocol/children-scan.ts";
-import { faultAt, type Process, scenario, UPDATE } from "../../../support/recipes/scenario.ts";
+import type { Job } from "../../../../src/recipes/index.ts";
+import { faultAt, offline, type Process, scenario, UPDATE } from "../../../support/recipes/scenario.ts";
 
 const P = "/jobs";
 const open = ({ recipes, zk }: Process) => new recipes.WorkerQueue<unknown>(zk, P);
@@ -18,13 +20,78 @@ describe.each([
     await fill(b, numbers(200));
     const started: unknown[] = [];
     const [startMs, zxid] = [a.nowMs, b.zk.lastZxid];
-    await new Promise<void>((done) => open(a).work((job) => started.push(job) === 150 && done()));
+    const { promise, resolve } = Promise.withResolvers<void>();
+    const worker = open(a).work((job) => started.push(job) === 150 && resolve());
+    await promise;
     expect(started).toEqual(numbers(150));
     expect((a.nowMs - startMs) / 2 / 150).toBeLessThan(1.2);
     expect(Number(a.zk.lastZxid) - Number(zxid)).toBeLessThan(2.1 * 150);
     await open(b).drained();
+    await worker.stop();
     await b.sleep(100);
     expect(await a.zk.ephemerals()).toEqual([]);
+  });
+
+  scenario("every attempt is counted in the txn that locks its job", async (a, b) => {
+    prepare(a.zk);
+    const interrupt = async (times: number) => {
+      const id = await open(b).put(`interrupted ${times}`);
+      for (let left = times; left > 0; left--) await b.zk.set(`${P}/entries/${id}`, `"interrupted ${times}"`);
+    };
+    await interrupt(1);
+    await fill(b, ["first", "failing"]);
+    await interrupt(2);
+    await open(b).put("behind");
+    await open(b).put("delayed", { delayMs: 500 });
+    await b.sleep(100);
+    const [started, apart] = [[] as string[], [] as unknown[]];
+    const handler = async (job: unknown, { id, attempt, fencingToken }: Job): Promise<void> => {
+      started.push(`${job} ${attempt}`);
+      const stat = await a.zk.exists(`${P}${job === "delayed" ? "/delayed" : ""}/entries/${id}`);
+      if (stat?.mzxid !== fencingToken) apart.push(job);
+      if (job === "failing" && attempt === 1) throw new Error("failed");
+    };
+    open(a)
+      .work(handler, { concurrency: 8, attemptsMax: 2, backoff: { initialMs: 50, maxMs: 50 } })
+      .on(() => {});
+    await open(b).drained();
+    expect([started, apart]).toEqual([
+      ["interrupted 1 2", "first 1", "failing 1", "interrupted 2 3", "behind 1", "failing 2", "delayed 1"],
+      [],
+    ]);
+  });
+
+  scenario("a job that may not be written is reported, and holds up no other", async (a, b) => {
+    prepare(a.zk);
+    const [id] = await fill(b, numbers(3));
+    await b.zk.setAcl(`${P}/entries/${id}`, parseAcl("world:anyone:ra"));
+    const started: unknown[] = [];
+    open(a).work((job) => started.push(job));
+    await b.sleep(500);
+    expect([started, a.reports.length]).toEqual([[1, 2], 1]);
+    await b.zk.setAcl(`${P}/entries/${id}`, parseAcl("world:anyone:cdrwa"));
+    await open(b).drained();
+    expect(started).toEqual([1, 2, 0]);
+  });
+
+  scenario("an idle worker does not count as busy, and gives up a job that it rejects", async (a, b) => {
+    prepare(a.zk);
+    await fill(b, [1, "text"]);
+    new a.recipes.WorkerQueue(a.zk, P, { schema: z.number(), onError() {} }).work(() => {}).on(() => {});
+    await open(b).drained();
+    expect(await open(b).deadLetters()).toMatchObject([{ value: "text", attempts: 0 }]);
+  });
+
+  scenario("a worker continues in a new session", async (a, b) => {
+    prepare(a.zk);
+    const started: unknown[] = [];
+    open(a).work((job) => started.push(job));
+    await fill(b, [1]);
+    await open(b).drained();
+    await offline(a, 40_000);
+    await fill(b, [2]);
+    await open(b).drained();
+    expect([started, a.reports]).toEqual([[1, 2], []]);
   });
 
   scenario("a stalled claim does not write to the jobs of a queue that was created again", async (a, b) => {
@@ -120,4 +187,19 @@ scenario("the fencing token is the zxid that has created the lock", async (a, b)
     }),
   );
   expect((await b.zk.exists(`${P}/taken/${id}`))?.czxid).toEqual(token);
+});
+
+scenario("an attempt does not consume a new job with its name", async (a, b) => {
+  const path = `${P}/entries/${await open(b).put("old")}`;
+  const started: unknown[] = [];
+  const handler = async (job: unknown): Promise<void> => {
+    if (started.push(job) > 1) return;
+    await b.zk.delete(path);
+    await b.zk.create(path, { data: '"new"' });
+  };
+  open(a)
+    .work(handler)
+    .on(() => {});
+  await b.sleep(5000);
+  expect(started).toEqual(["old", "new"]);
 });

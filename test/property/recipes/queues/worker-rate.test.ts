@@ -1,7 +1,7 @@
 // A worker that is far from its server has to claim jobs together, or round trips would limit its rate.
 import { expect, it } from "vitest";
 import { z } from "zod";
-import type { WorkOptions } from "../../../../src/recipes/index.ts";
+import type { Job, WorkOptions } from "../../../../src/recipes/index.ts";
 import { runScript } from "../../../support/recipes/actor.ts";
 import { TappedServer } from "../../../support/recipes/contract/tapped-server.ts";
 import { CREATE, offline, type Process, scenario, UPDATE } from "../../../support/recipes/scenario.ts";
@@ -98,6 +98,77 @@ it.each([
     expect(workers === 1 ? started : started.toSorted((one, other) => one - other)).toEqual(jobs);
   },
 );
+
+interface Shape {
+  readonly workers: number;
+  /** The time of a job, from a random number below 4 and the number of its worker. */
+  readonly msOf: (random: number, worker: number) => number;
+  readonly failsEvery?: number;
+}
+
+const SHAPES: Record<string, Shape> = {
+  "one worker": { workers: 1, msOf: () => 0 },
+  "four workers": { workers: 4, msOf: () => 0 },
+  "jobs of mixed length": { workers: 4, msOf: (random) => [0, 5, 50, 300][random]! },
+  "workers of unequal speed": { workers: 4, msOf: (_, worker) => [500, 100, 20, 0][worker]! },
+  "a fifth of the jobs failing": { workers: 4, msOf: () => 0, failsEvery: 5 },
+};
+
+// The round trips are those that pass for each job of a slot, and the copies count a job's data in both directions.
+it.each([
+  { shape: "one worker", roundTripsMax: 1.4, copiesMax: 2.7 },
+  { shape: "four workers", roundTripsMax: 4.8, copiesMax: 4.5 },
+  { shape: "jobs of mixed length", roundTripsMax: 13.3, copiesMax: 6.5 },
+  { shape: "workers of unequal speed", roundTripsMax: 7, copiesMax: 5 },
+  { shape: "a fifth of the jobs failing", roundTripsMax: 7.9, copiesMax: 8.5 },
+])("$shape: a job takes at most $roundTripsMax round trips, and keeps its turn", async (limits) => {
+  const { workers, msOf, failsEvery } = SHAPES[limits.shape]!;
+  const [count, concurrency, padding] = [1500, 16, "x".repeat(2000)];
+  const server = new TappedServer(10);
+  const producer = server.connect("producer");
+  const actors = Array.from({ length: workers }, (_, at) => server.connect(`w${at}`));
+  const jobs = Array.from({ length: count }, (_, job) => job);
+  const started: number[] = [];
+  let [bytes, succeeded] = [0, 0];
+  for (const { route } of actors) route.onRequest = (frame) => void (bytes += frame.length);
+  const script = async () => {
+    const queue = new producer.recipes.WorkerQueue(producer.zk, P);
+    await Promise.all(jobs.map((job) => queue.put({ job, padding })));
+    const startMs = producer.nowMs;
+    await new Promise<void>((resolve) => {
+      for (const [at, { recipes, zk, rng, sleep }] of actors.entries()) {
+        const handler = async ({ job }: { job: number }, { attempt }: Job): Promise<void> => {
+          if (attempt === 1) started.push(job);
+          const ms = msOf(rng.below(4), at);
+          if (ms > 0) await sleep(ms);
+          if (attempt === 1 && failsEvery !== undefined && job % failsEvery === 0) throw new Error("failed");
+          if (++succeeded === count) resolve();
+        };
+        new recipes.WorkerQueue<{ job: number }>(zk, P)
+          .work(handler, { concurrency, backoff: { initialMs: 100 } })
+          .on(() => {});
+      }
+    });
+    return (producer.nowMs - startMs) / 20 / (count / concurrency / workers);
+  };
+  expect(await runScript(server.clock, 400_000, script())).toBeLessThanOrEqual(limits.roundTripsMax);
+  for (const { route } of actors) bytes += route.replyBytes;
+  expect(bytes / count / padding.length).toBeLessThanOrEqual(limits.copiesMax);
+  expect(started).toEqual(jobs);
+});
+
+it("a keyed put takes two round trips", async () => {
+  const server = new TappedServer(10);
+  const producer = server.connect("producer");
+  const script = async () => {
+    const queue = new producer.recipes.WorkerQueue(producer.zk, P);
+    await queue.put(0, { key: "the first creates the queue" });
+    const startMs = producer.nowMs;
+    await Promise.all(Array.from({ length: 16 }, (_, job) => queue.put(job, { key: `key ${job}` })));
+    return (producer.nowMs - startMs) / 20;
+  };
+  expect(await runScript(server.clock, 400_000, script())).toBeCloseTo(2, 1);
+});
 
 /** Adds jobs of 500 ms to a queue whose workers are idle. */
 async function feed(workers: number, concurrency: number, jobs: number, intervalMs: number) {

@@ -73,32 +73,20 @@ test("a repeated consume finds out that the first was applied", async () => {
   expect([await consumed, await item.consume()]).toMatchObject([{ outcome: "unknown" }, true]);
 });
 
-test("an attempt neither marks nor consumes a new item with its name", async () => {
-  const { zk, other, queue, first, lockCount } = await start();
+test("a failure does not mark a new item with its job's name", async () => {
+  const { zk, other, queue, first } = await start();
   const item = await queue.take();
-  expect(await item.incrementVersion()).toBe(true);
   await other.delete(first);
   await other.create(first);
   await recordFailure(zk, item);
-  expect([await item.consume(), await other.exists(first), await lockCount()]).toMatchObject([
-    false,
-    { aversion: 0 },
-    0,
-  ]);
-});
-
-test("an attempt without its lock is not counted", async () => {
-  const { zk, other, queue, first } = await start();
-  const item = await queue.take();
-  beforeCall(zk, "multi", "", () => other.deleteAll("/q/taken"));
-  expect([await item.incrementVersion(), await other.exists(first)]).toMatchObject([false, { version: 0 }]);
+  expect(await other.exists(first)).toMatchObject({ aversion: 0 });
 });
 
 test("a failure after interrupted attempts counts as a failure", async () => {
   const { zk, queue, first } = await start();
   await zk.set(first, "1");
   const item = await queue.take();
-  await item.incrementVersion();
+  await zk.set(first, "1");
   await recordFailure(zk, item);
   expect(await zk.exists(first)).toMatchObject({ version: 2, aversion: 2 });
 });
