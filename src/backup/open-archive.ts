@@ -54,7 +54,7 @@ async function readPassword(disk: Disk, path: string): Promise<BackupPassword> {
     throw new BackupRejectedError(
       "password",
       `${path} is not UTF-8 text. To keep the key of existing backups, convert it with \`iconv -f WINDOWS-1252 -t UTF-8\`, ` +
-        'or with -f UTF-16 if it is that. If the result does not open them, see "Passwords" in docs/reference/backups.md',
+        'or with -f UTF-16 if it is that. If the result does not open them, see "password file" under 0.11.0 in CHANGELOG.md',
     );
   }
   // Random bytes can have a line end near their start, which would silently make a very short password.

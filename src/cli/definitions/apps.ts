@@ -130,8 +130,7 @@ const discard = defineCommand<RepairFlags>({
 const pause = defineCommand<SessionFlags>({
   name: "pause",
   summary: "keep a queue's workers from starting jobs; running jobs finish, and producers continue",
-  details:
-    "Only a WorkerQueue obeys a pause. Consumers of kazoo, a LockingQueue or Menagerie 0.10.0 ignore it.",
+  details: "Only a WorkerQueue obeys a pause. Consumers of kazoo or a LockingQueue ignore it.",
   args: [QUEUE],
   flags: SESSION_FLAGS,
   examples: ["menagerie apps pause /shop/orders"],
