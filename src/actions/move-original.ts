@@ -1,6 +1,8 @@
 import { type Client, KeeperError, op, type Stat } from "../client/index.ts";
+import { MULTI_IF_UNCHANGED } from "../protocol/children-scan.ts";
 import { counterOf } from "../protocol/counter-marker.ts";
 import { isCode } from "../protocol/is-code.ts";
+import { ignoreRefusal, pathBytes } from "./batch-limits.ts";
 import type { ReadZnode } from "./export/export.ts";
 import { guardedMulti } from "./guarded-multi.ts";
 import { raiseCounter } from "./sequence-counter.ts";
@@ -8,6 +10,8 @@ import { absence } from "./walk/paced-walk.ts";
 import { dataOf } from "./znode-values.ts";
 
 const REWRITTEN_BYTES_MAX = 1024;
+/** What the comparison, the check and the deletion of an original add to their paths in a multi. */
+const REMOVAL_BYTES = 3 * 17 + 68;
 const CHANGED = "it was changed during the move";
 const REASONS: Readonly<Record<string, string>> = {
   BADVERSION: CHANGED,
@@ -25,6 +29,33 @@ export interface Original extends ReadZnode {
 
 /** `vanished` means that another client deleted the original, so the copy is gone too. */
 export type Outcome = "moved" | "vanished" | { readonly path: string; readonly reason: string };
+
+/** The size of an original in {@link removeTogether}. */
+export function removalBytes(client: Client, { path, copy }: Original): number {
+  return REMOVAL_BYTES + 2 * pathBytes(client, path) + pathBytes(client, copy);
+}
+
+/** Whether the copy has the counter with which its original was read. */
+export function hasFinalCounter({ counter, stat }: Original): boolean {
+  return counter === counterOf(stat);
+}
+
+/**
+ * Deletes originals in one txn, if their copies are unchanged and they have only lost the children that were read.
+ * Otherwise it changes nothing, and resolves with false.
+ */
+export async function removeTogether(client: Client, originals: readonly Original[]): Promise<boolean> {
+  const compared = originals.map(({ path, stat: { czxid, version, aversion, cversion, numChildren } }) => ({
+    path,
+    czxid,
+    version,
+    aversion,
+    // Any other value means that a client has drawn a sequence number, which the copy must not repeat.
+    cversion: (cversion + numChildren) | 0,
+  }));
+  const operations = originals.flatMap(({ path, copy }) => [op.check(copy, { version: 0 }), op.delete(path)]);
+  return (await client[MULTI_IF_UNCHANGED](operations, compared).catch(ignoreRefusal)) !== undefined;
+}
 
 /** Completes the move of one znode, whose children have been handled. @param copiedAt a zxid at which all copies existed */
 export async function removeOriginal(

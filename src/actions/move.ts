@@ -1,14 +1,21 @@
 import type { Client } from "../client/index.ts";
 import { parentOf, pathAndAncestors } from "../protocol/path.ts";
 import { ActionError, listed } from "./action-error.ts";
-import { deleteSubtree } from "./delete.ts";
+import { groupsOf } from "./batch-limits.ts";
 import { isServerPath, type ReadZnode, readInSteps } from "./export/export.ts";
 import { absolutePath } from "./export/export-format.ts";
 import { clientTarget } from "./import/client-target.ts";
 import { type ImportPlan, planImport } from "./import/import-plan.ts";
 import { writeImport } from "./import/import-subtree.ts";
-import { isWithin } from "./inspect.ts";
-import { type Original, removeOriginal } from "./move-original.ts";
+import { inspect, isWithin } from "./inspect.ts";
+import {
+  hasFinalCounter,
+  type Original,
+  removalBytes,
+  removeOriginal,
+  removeTogether,
+} from "./move-original.ts";
+import { checkRemovable } from "./move-permissions.ts";
 import { lostPolicies } from "./move-policies.ts";
 import { allEnded, asOneOperation, trackWrites } from "./operation.ts";
 import { valuePathOf } from "./schemas/schema-path.ts";
@@ -118,7 +125,7 @@ export async function moveSubtree(
   const schemas = file.znodes.map(({ path }) => absolutePath(source, path)).filter(valuePathOf);
   if (keepsSource && dryRun && schemas.length > 0) progress.schemas = schemas;
   let widening: string | undefined;
-  const imported = await planImport(clientTarget(client), file, {
+  const imported = await planImport(clientTarget(client, { root: destination }), file, {
     root: destination,
     existing: "keep",
     acl,
@@ -132,7 +139,7 @@ export async function moveSubtree(
   // A move relies on every copy being its own.
   if (imported.counts.created !== read.length) throw exists(destination);
   const policies = keepsSource ? [] : await lostPolicies(client, source, destination);
-  if (!keepsSource) await deleteSubtree(client, source, { signal, dryRun: true });
+  if (!keepsSource) await checkRemovable(client, source, read, signal);
   await confirm(widening);
   const copies = read.map(({ znode, stat }) => ({
     path: absolutePath(source, znode.path),
@@ -205,11 +212,24 @@ async function removeSource(
   const writes = { path: source, verb, finish: FINISH_DELETE, isBegun: true, scope };
   await trackWrites(client, writes, async (report) => {
     report(0, progress.total);
+    const limits = await inspect(client, "batch", source);
+    /** Resolves with the originals that are left to be deleted singly. */
+    const removeGroup = async (group: readonly Original[]): Promise<readonly Original[]> => {
+      if (group.length === 1 || !(await removeTogether(client, group))) return group;
+      report((progress.deleted += group.length), progress.total);
+      return [];
+    };
     for (const batch of batches) {
       signal.throwIfAborted();
-      await client.sync(source);
+      const bytesOf = (original: Original): number => removalBytes(client, original);
+      const groups = groupsOf(batch.filter(hasFinalCounter), limits, batch.length, bytesOf);
+      const left = [
+        ...(await allEnded(groups.map(removeGroup))).flat(),
+        ...batch.filter((original) => !hasFinalCounter(original)),
+      ];
+      if (left.length > 0) await client.sync(source);
       await allEnded(
-        batch.map(async (original) => {
+        left.map(async (original) => {
           const outcome = await removeOriginal(client, original, copiedAt, allowance, (copy) =>
             lowCounters.push(copy),
           );

@@ -14,7 +14,8 @@ import { inspect, isWithin, serverPathOf } from "./inspect.ts";
 import { absence } from "./walk/paced-walk.ts";
 import { aclToEntries } from "./znode-values.ts";
 
-const PLACEHOLDER = ".menagerie-trial";
+/** The name of a child that does not exist, on which a write is tried. */
+export const PLACEHOLDER = ".menagerie-trial";
 const NOBODY: readonly ACL[] = [{ perms: 0, id: { scheme: "world", id: "anyone" } }];
 
 /** Has the server check writes without applying them. Resolves with null if it accepts all. */

@@ -11,10 +11,10 @@ import { dataIssue, type ExportedZnode } from "./export/export-format.ts";
 export function exportedZnode(
   path: string,
   data: Uint8Array | null,
-  acl: readonly ACL[],
+  acl: readonly string[],
   counter = 0,
 ): ExportedZnode {
-  return { path, ...dataJson(data), acl: aclToEntries(acl), ...(counter > 0 && { counter }) };
+  return { path, ...dataJson(data), acl, ...(counter > 0 && { counter }) };
 }
 
 /** A lossless JSON form of znode data: `data` if it is null or valid UTF-8, and `dataBase64` otherwise. */

@@ -6,6 +6,8 @@ export const INSPECTIONS = {
   znode: ".menagerie-inspect-znode",
   policies: ".menagerie-inspect-policies",
   root: ".menagerie-inspect-root",
+  summary: ".menagerie-inspect-acl",
+  batch: ".menagerie-inspect-batch",
 } as const;
 
 export interface Inspections {
@@ -13,6 +15,26 @@ export interface Inspections {
   readonly policies: readonly SubtreePolicy[];
   /** The same for every path: whether any client may change the ACL of the server's `/`. */
   readonly root: { readonly isOpen: boolean };
+  /** Null if the znode does not exist. There is none for a znode that the caller may not read, or with a large ACL. */
+  readonly summary: ZnodeSummary | null;
+  readonly batch: BatchInspection;
+}
+
+/** A znode without its data, as it was at one time. Unlike a getACL, this can be read in a multiRead. */
+export interface ZnodeSummary extends Pick<ZnodeInspection, "mode" | "ttlMs"> {
+  /** What a getACL returns, with each entry as `scheme:id:perms`. */
+  readonly acl: readonly string[];
+  readonly stat: Readonly<Record<"czxid" | "aversion" | "dataLength" | "numChildren", number>>;
+}
+
+/** What limits the requests for many znodes at or below a path. */
+export interface BatchInspection {
+  readonly requestBytesMax: number;
+  /**
+   * Whether a multi is checked as strictly as single writes. It is not if a quota applies, because its operations do
+   * not see each other's usage, or if the leader is Apache's, which does not limit the size of a txn.
+   */
+  readonly isMultiSafe: boolean;
 }
 
 export interface ZnodeInspection {

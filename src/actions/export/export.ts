@@ -1,16 +1,17 @@
-import { forEachInParallel, IN_FLIGHT_MAX, inParallel } from "../../base/concurrency.ts";
+import { forEachInParallel } from "../../base/concurrency.ts";
 import { nextTurn } from "../../base/pacing.ts";
-import { type AclResult, type Client, type GetResult, KeeperError, type Stat } from "../../client/index.ts";
+import { type Client, type GetResult, KeeperError, type Stat } from "../../client/index.ts";
 import { counterOf } from "../../protocol/counter-marker.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
-import { ignoreCode, isCode } from "../../protocol/is-code.ts";
+import { isCode } from "../../protocol/is-code.ts";
 import { ZOOKEEPER_PATH } from "../../protocol/path.ts";
 import { ZXID_NONE } from "../../protocol/zxid.ts";
 import type { ChildLister } from "../walk/list-children.ts";
-import { absence, dataBatches, pacedWalk, type Visited, type WidthLimit } from "../walk/paced-walk.ts";
+import { absence, dataBatches, pacedWalkWith, type WidthLimit } from "../walk/paced-walk.ts";
 import { walk } from "../walk/walk.ts";
 import type { WalkStep } from "../walk/walk-step.ts";
-import { exportedZnode } from "../znode-values.ts";
+import { aclToEntries, exportedZnode } from "../znode-values.ts";
+import { AclReader, type AclSource, type Described } from "./acl-reader.ts";
 import {
   type ExportedZnode,
   type Lifetime,
@@ -18,18 +19,16 @@ import {
   type SubtreeExport,
   sortedByPath,
 } from "./export-format.ts";
-import { type LifetimeReader, type LifetimeSource, lifetimeOf, lifetimeReader } from "./lifetimes.ts";
+import { lifetimeOf } from "./lifetimes.ts";
 
 /** How often a znode is read while its ACL keeps changing. */
 const READS_MAX = 100;
 
-/** How many groups of values an export reads at a time. */
-const DATA_READS_MAX = 8;
+/** How many groups of values are read at a time. */
+export const DATA_READS_MAX = 8;
 
 /** The calls that an export needs. */
-export interface ExportSource extends ChildLister, LifetimeSource {
-  getAcl(path: string): Promise<AclResult>;
-}
+export interface ExportSource extends ChildLister, AclSource {}
 
 /** Whether the path is /zookeeper or lies below it. */
 export function isServerPath(path: string): boolean {
@@ -58,23 +57,20 @@ export async function readSubtree(
   onZnode?: (znode: ExportedZnode, unreadBytes: number) => void,
   onEphemeral?: (path: string) => void,
 ): Promise<SubtreeExport> {
-  const [visited, lifetimes] = await Promise.all([
-    walk(client, root, { signal, includes: (path) => isExported(root, path) }),
-    lifetimeReader(client, root),
-  ]);
-  const readAcl = async (path: string): Promise<Visited[]> => {
-    signal.throwIfAborted();
-    const read = await client.getAcl(path).catch(ignoreCode("NONODE"));
-    if (read?.stat.ephemeralOwner.isZero() === false) onEphemeral?.(path);
-    return read?.stat.ephemeralOwner.isZero() ? [{ path, acl: read.acl, stat: read.stat }] : [];
-  };
-  const found = (await inParallel(visited.keys(), readAcl, IN_FLIGHT_MAX)).flat();
+  const acls = new AclReader(client, root);
+  const visited = await walk(client, root, { signal, includes: (path) => isExported(root, path) });
+  const found: Described[] = [];
+  for (const read of await acls.read([...visited.keys()], signal)) {
+    if (read instanceof Error) throw read;
+    if (read?.isEphemeral) onEphemeral?.(read.path);
+    else if (read !== undefined) found.push(read);
+  }
   const znodes: ExportedZnode[] = [];
   let done = visited.size - found.length;
   let unreadBytes = found.reduce((sum, { stat }) => sum + stat.dataLength, 0);
-  const readValues = async (batch: readonly Visited[]): Promise<void> => {
+  const readValues = async (batch: readonly Described[]): Promise<void> => {
     signal.throwIfAborted();
-    for (const [at, read] of (await readZnodes(client, root, batch, lifetimes)).entries()) {
+    for (const [at, read] of (await readZnodes(client, root, batch, acls)).entries()) {
       if (read instanceof Error) throw read;
       unreadBytes -= batch[at]!.stat.dataLength;
       if (read !== undefined) {
@@ -107,16 +103,16 @@ export async function* readInSteps(
   // The admin permission shows a znode's ACL but not its data. The walk only notices that if there are children.
   const denied = new Set<string>();
   const onDenied = (path: string): void => void denied.add(path);
-  const lifetimes = lifetimeReader(client, root);
-  // If the connection breaks, the walk reports that.
-  lifetimes.catch(() => {});
-  for await (const step of pacedWalk(client, root, { ...width, onDenied })) {
-    for (const { path, stat } of step.found) if (!stat.ephemeralOwner.isZero()) onEphemeral?.(path);
-    const kept = step.found.filter(({ path, stat }) => isExported(root, path, stat));
+  const acls = new AclReader(client, root);
+  const visit = async (paths: readonly string[]) =>
+    (await acls.read(paths)).map((read) => (read instanceof Error ? "NOAUTH" : (read ?? "NONODE")));
+  for await (const step of pacedWalkWith<Described>(client, root, visit, { ...width, onDenied })) {
+    for (const { path, isEphemeral } of step.found) if (isEphemeral) onEphemeral?.(path);
+    const kept = step.found.filter(({ path, isEphemeral }) => !isEphemeral && isExported(root, path));
     if (kept.length === 0) yield { ...step, found: [], denied: denied.size };
     for (const batch of dataBatches(kept)) {
       const found: ReadZnode[] = [];
-      for (const [at, read] of (await readZnodes(client, root, batch, await lifetimes)).entries()) {
+      for (const [at, read] of (await readZnodes(client, root, batch, acls)).entries()) {
         if (read instanceof Error) onDenied(batch[at]!.path);
         else if (read !== undefined) found.push(read);
       }
@@ -130,11 +126,10 @@ export async function* readInSteps(
 async function readZnodes(
   client: ExportSource,
   root: string,
-  znodes: readonly Visited[],
-  lifetimesOf: LifetimeReader,
+  znodes: readonly Described[],
+  acls: AclReader,
 ): Promise<(ReadZnode | Error | undefined)[]> {
-  const paths = znodes.map(({ path }) => path);
-  const [lifetimes, values] = await Promise.all([lifetimesOf(paths), client.getMany(paths)]);
+  const [lifetimes, values] = await acls.readValues(znodes);
   const results: (Promise<ReadZnode | Error | undefined> | ReadZnode | Error | undefined)[] = [];
   for (const [at, { path, acl, stat: earlier }] of znodes.entries()) {
     const value = values[at]!;
@@ -154,7 +149,7 @@ function readOf(
   root: string,
   path: string,
   { data, stat }: GetResult,
-  acl: AclResult["acl"],
+  acl: readonly string[],
   lifetime: Lifetime,
 ): ReadZnode {
   return {
@@ -173,7 +168,8 @@ async function readZnode(client: ExportSource, root: string, path: string): Prom
         client.getAcl(path),
       ]);
       if (!isExported(root, path, stat)) return undefined;
-      if (hasSameAcl(stat, guarded.stat)) return readOf(root, path, { data, stat }, guarded.acl, lifetime);
+      if (hasSameAcl(stat, guarded.stat))
+        return readOf(root, path, { data, stat }, aclToEntries(guarded.acl), lifetime);
     }
   } catch (error) {
     if (isCode(error, "NONODE")) return undefined;
@@ -185,6 +181,6 @@ async function readZnode(client: ExportSource, root: string, path: string): Prom
 }
 
 /** Data and ACL take two requests. Data with the ACL of another time could be open to everybody in a copy. */
-export function hasSameAcl(a: Stat, b: Stat): boolean {
+export function hasSameAcl(a: Stat, b: Pick<Described["stat"], "czxid" | "aversion">): boolean {
   return a.czxid === b.czxid && a.aversion === b.aversion;
 }

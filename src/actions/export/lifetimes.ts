@@ -34,7 +34,7 @@ export async function lifetimeReader(source: LifetimeSource, root: string): Prom
     });
 }
 
-function lifetimeIn({ mode, ttlMs }: Partial<ZnodeInspection> = {}): Lifetime {
+export function lifetimeIn({ mode, ttlMs }: Partial<ZnodeInspection> = {}): Lifetime {
   if (mode === "persistent-ttl") return { mode: "ttl", ttlMs };
   return mode === "container" ? { mode } : {};
 }

@@ -4,9 +4,10 @@ import type { GuardedZnode } from "../../protocol/children-scan.ts";
 import { PostconditionError } from "../action-error.ts";
 import { deleteWithWrites, operationsOfSameSize } from "../guarded-delete.ts";
 import { trial } from "../permissions.ts";
-import { operationsOf, rejectEphemeral } from "./client-target.ts";
+import { operationsOf } from "./client-target.ts";
 import { isCreatorAcl } from "./import-plan.ts";
 import type { ImportWrite } from "./import-target.ts";
+import { rejectEphemeral } from "./import-writer.ts";
 
 /** The server replaces an `auth` entry with the caller's identities, which makes the txn larger than the request. */
 const IDENTITIES = new Uint8Array(256);

@@ -74,10 +74,10 @@ export async function importSubtree(
   options: ImportSubtreeOptions,
 ): Promise<ImportResult> {
   const { root, prunes, prefersAtomic, signal, onWarning } = options;
+  const target = clientTarget(client, { root });
   // A lagging server would hide differences.
   await client.sync("/");
   const pruning = prunes ? await planPruning(client, exported, root, signal) : undefined;
-  const target = clientTarget(client);
   const deletions = pruning?.levels.flat() ?? [];
   const plan = await planImport(target, exported, {
     ...options,
@@ -199,12 +199,12 @@ export function writeImport(
   const scope = topOf(root, plan);
   return trackWrites(client, { path: root, verb, finish, scope, onProgress }, async (report) => {
     let written = 0;
+    const target = clientTarget(client, { root, onWritten: (count) => report((written += count), total) });
     report(0, total);
     if (usesMulti) {
       signal.throwIfAborted();
       report(plan.writes.length + (await writeAtomically(client, plan.writes, deletions, checks)), total);
     }
-    const target = clientTarget(client, () => report(++written, total));
     for await (const _ of applyImport(target, usesMulti ? { ...plan, writes: [] } : plan, signal));
     // Deletions come last, because the old values may refer to the deleted znodes.
     const pace = { signal, znodesPerSecond: DEFAULT_ZNODES_PER_SECOND };

@@ -18,11 +18,13 @@ const RESULT_BYTES = 81;
 
 type Sized = { readonly path: string; readonly stat: { readonly dataLength: number } };
 
+type Walked = { readonly path: string; readonly stat: { readonly numChildren: number } };
+
 /** Keeps a walk out of very wide znodes. */
 export interface WidthLimit {
   readonly childrenMax: number;
   /** Called at the end with the first znode whose children were left out, so that the rest is still visited. */
-  onExceeded(znode: Visited): void;
+  onExceeded(znode: Walked): void;
 }
 
 export interface PacedWalkOptions extends Partial<WidthLimit> {
@@ -36,22 +38,32 @@ export interface PacedWalkOptions extends Partial<WidthLimit> {
  * Visits a subtree, parents before their children, with one batch in each turn of the event loop. The walk only
  * advances while its consumer reads, and holds only the names that it has yet to visit.
  */
-export async function* pacedWalk(
+export function pacedWalk(
   client: Client,
   root: string,
-  { childrenMax = Number.POSITIVE_INFINITY, onExceeded, onDenied, batchSize }: PacedWalkOptions = {},
+  options: PacedWalkOptions = {},
 ): AsyncIterable<WalkStep<Visited>> {
+  const visit = (paths: readonly string[]) =>
+    Promise.all(paths.map((path) => client.getAcl(path).then((got) => ({ ...got, path }), absence)));
+  return pacedWalkWith(client, root, visit, options);
+}
+
+/** Like {@link pacedWalk}, but `visit` reads the znodes of each batch. */
+export async function* pacedWalkWith<T extends Walked>(
+  client: Client,
+  root: string,
+  visit: (paths: readonly string[]) => Promise<readonly (T | "NONODE" | "NOAUTH")[]>,
+  { childrenMax = Number.POSITIVE_INFINITY, onExceeded, onDenied, batchSize }: PacedWalkOptions,
+): AsyncIterable<WalkStep<T>> {
   const traversal = new Traversal(root);
   let visited = 0;
   let denied = 0;
-  let tooWide: Visited | undefined;
+  let tooWide: T | undefined;
   // A missing or forbidden root is an error. Below it such znodes are only left out.
   await client.getAcl(root);
   for (const paths of traversal.batches(batchSize)) {
-    const results = await Promise.all(
-      paths.map((path) => client.getAcl(path).then((got) => ({ ...got, path }), absence)),
-    );
-    const found = results.filter((result) => typeof result !== "string");
+    const results = await visit(paths);
+    const found = results.filter((result): result is T => typeof result !== "string");
     visited += found.length;
     tooWide ??= found.find(({ stat }) => stat.numChildren > childrenMax);
     const parents = found.filter(({ stat }) => stat.numChildren > 0 && stat.numChildren <= childrenMax);
@@ -68,7 +80,7 @@ export async function* pacedWalk(
 /** Returns the znodes that may not be listed. */
 async function addFamilies(
   client: Client,
-  parents: readonly Visited[],
+  parents: readonly Walked[],
   traversal: Traversal,
 ): Promise<string[]> {
   const denied: string[] = [];

@@ -4,7 +4,9 @@ import { ACL } from "../../protocol/records/data.ts";
 import { writeListedStat } from "../access/rules/unlisted.ts";
 import { maskAcl } from "../auth/acl.ts";
 import { Perms } from "../auth/perms.ts";
+import type { NodeRef } from "../tree/tree-types.ts";
 import { readOperation } from "./define.ts";
+import type { ReadContext } from "./operation.ts";
 
 const aclVector = vector(ACL);
 
@@ -17,9 +19,13 @@ export const getACL = readOperation("getACL", (context, reader) => {
   const node = tree.lookup(path);
   if (node < 0) return ErrorCode.NONODE;
   if (!context.allows(node, Perms.READ | Perms.ADMIN)) return ErrorCode.NOAUTH;
-  const acl = tree.acl(node);
-  const mayAdminister = context.allows(node, Perms.ADMIN) && context.access.may("write", path);
-  aclVector.write(body, mayAdminister ? acl : maskAcl(acl));
+  aclVector.write(body, visibleAcl(context, node, path));
   writeListedStat(tree, node, path, body);
   return ErrorCode.OK;
 });
+
+/** The ACL of a znode, with its password hashes masked unless the caller may change it. */
+export function visibleAcl(context: ReadContext, node: NodeRef, path: string): readonly ACL[] {
+  const acl = context.tree.acl(node);
+  return context.allows(node, Perms.ADMIN) && context.access.may("write", path) ? acl : maskAcl(acl);
+}

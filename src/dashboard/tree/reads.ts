@@ -67,7 +67,7 @@ export async function readMany(client: Client, paths: readonly string[]): Promis
 }
 
 /** Rejects listing a znode whose list of children would keep a server busy for long. */
-function checkListable(path: string, { numChildren }: Stat): void {
+function checkListable(path: string, { numChildren }: Pick<Stat, "numChildren">): void {
   if (numChildren <= LIMITS.childrenMax) return;
   const message = `${path} has ${numChildren} children, and the dashboard lists at most ${LIMITS.childrenMax} at once. Use the table of children, or enter the path of a child.`;
   throw new CallRejectedError("TOOLARGE", message);

@@ -7,7 +7,8 @@ import { MENAGERIE_WORDING } from "../../../src/cli/frame/wording.ts";
 import { cliErrorOf } from "../../../src/cli/session/failure.ts";
 import { RootGuard } from "../../../src/client/bulk/root-guard.ts";
 import { Client } from "../../../src/client/client.ts";
-import { ConnectionError, OPEN_ACL, parseAcl } from "../../../src/client/index.ts";
+import { ConnectionError, OPEN_ACL, parseAcl, type WriteOp } from "../../../src/client/index.ts";
+import { MULTI_IF_UNCHANGED } from "../../../src/protocol/children-scan.ts";
 import { zxidText } from "../../../src/protocol/zxid.ts";
 import { ACL_CHANGES, DELETES, IMPORTS, MOVES, UNDOS } from "../../support/cli/front-ends.ts";
 import {
@@ -46,6 +47,22 @@ function interfere(
 }
 
 const NO_ANSWER = new ConnectionError("lost", "the connection broke", { outcome: "unknown" });
+
+/** The server applies the first multi that writes `path`, but its reply is lost. */
+function loseReplyOfBatch(method: "multi" | typeof MULTI_IF_UNCHANGED, path: string): void {
+  const original = Client.prototype[method] as (...args: unknown[]) => Promise<never>;
+  const spy = vi.spyOn(Client.prototype, method).mockImplementation(async function (
+    this: Client,
+    ...args: unknown[]
+  ) {
+    const results = await original.apply(this, args);
+    if (!(args[0] as WriteOp[]).some((write) => write.path === path)) return results;
+    spy.mockRestore();
+    throw NO_ANSWER;
+  });
+  onTestFinished(() => spy.mockRestore());
+}
+
 const aclsOf = async (root: string) => new Set([await aclOf(root), await aclOf(`${root}/b1/n9`)]);
 
 /** Follows the message's advice to revert, with the identity that may write everywhere. */
@@ -146,6 +163,32 @@ describe("an action that stops midway says what it did, and how to finish or rev
     await revertAsAdvised(message, `${root}-new`);
     expect([await size(root), await size(`${root}-new`)]).toEqual([12, 0]);
   });
+
+  describe.each(Object.entries(MOVES))(
+    "a move through the %s that loses the reply to a batch",
+    (_name, move) => {
+      test("of copies", async () => {
+        const root = await newTree(2);
+        loseReplyOfBatch("multi", `${root}-new/b1/n9`);
+        const message = await move(at, root, `${root}-new`);
+        expect([message, await size(`${root}-new`)]).toEqual([
+          expect.stringContaining("At least 3 of 23"),
+          23,
+        ]);
+        await revertAsAdvised(message, `${root}-new`);
+        expect([await size(root), await size(`${root}-new`)]).toEqual([23, 0]);
+      });
+
+      test("of deletions", async () => {
+        const root = await newTree(2);
+        loseReplyOfBatch(MULTI_IF_UNCHANGED, `${root}/b1`);
+        const message = await move(at, root, `${root}-new`);
+        expect([message, await size(root)]).toEqual([expect.stringContaining("At least 20 of 23"), 1]);
+        await revertAsAdvised(message, "/");
+        expect([await size(root), await size(`${root}-new`)]).toEqual([23, 0]);
+      });
+    },
+  );
 
   test.each(Object.entries(UNDOS))("an undo through the %s", async (_name, undo) => {
     const root = await newTree(1);

@@ -10,7 +10,7 @@ import { EXPORT_FORMAT, type ExportedZnode, parseExport } from "../../../src/act
 import { clientTarget } from "../../../src/actions/import/client-target.ts";
 import { applyImport, planImport } from "../../../src/actions/import/import-plan.ts";
 import { inspect } from "../../../src/actions/inspect.ts";
-import { aclFromEntries, exportedZnode } from "../../../src/actions/znode-values.ts";
+import { aclFromEntries, aclToEntries, exportedZnode } from "../../../src/actions/znode-values.ts";
 import { createPrng } from "../../../src/base/prng.ts";
 import { runZkCli } from "../../../src/cli/shell/run-zk-cli.ts";
 import { type Client, connect } from "../../../src/client/index.ts";
@@ -114,7 +114,7 @@ async function dump(zk: Client, root: string, name = ""): Promise<ExportedZnode[
     zk.children(path),
   ]);
   const below = await Promise.all(children.sort().map((child) => dump(zk, root, `${name}/${child}`)));
-  return [exportedZnode(name, data, acl), ...below.flat()];
+  return [exportedZnode(name, data, aclToEntries(acl)), ...below.flat()];
 }
 
 const fileOf = (znodes: readonly object[]) =>

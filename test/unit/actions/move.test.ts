@@ -260,9 +260,8 @@ test("the copy of an empty container gets its counter only after the original is
 
 test("a failed move counts the other deletions of its batch", async () => {
   const root = await world.plant("/a", "/b", "/c");
-  await expect(move(beforeDeleting(`${root}/a`, lose), root, `${root}-new`)).rejects.toThrow(
-    "At least 2 of 4",
-  );
+  const client = withoutInspections(beforeDeleting(`${root}/a`, lose));
+  await expect(move(client, root, `${root}-new`)).rejects.toThrow("At least 2 of 4");
 });
 
 test.each([

@@ -153,7 +153,6 @@ describe.each([
 ])("on %s,", (_, paths) => {
   test.each<[string, number, (zk: Client) => Promise<unknown>]>([
     ["a listing", 0.1, (zk) => walk(zk, "/t")],
-    ["an export", 1.1, exportAll],
     ["a deletion", 1.2, (zk) => zk.deleteAll("/t", { batchSize: 100 })],
   ])("%s sends at most %d requests for each znode", async (_, max, action) => {
     const { zk, run } = await distant(paths);
@@ -161,6 +160,38 @@ describe.each([
     await run(action(zk));
     expect(submit.mock.calls.length).toBeGreaterThan(0);
     expect(submit.mock.calls.length / paths.length).toBeLessThanOrEqual(max);
+  });
+});
+
+describe.each([
+  ["a wide subtree", flat(2500)],
+  ["a bushy one", TREE],
+  [
+    "a deep one",
+    [
+      "",
+      ...childrenOf([""], 200).flatMap((top) => Array.from({ length: 15 }, (_, at) => top + "/n".repeat(at))),
+    ],
+  ],
+])("on %s, at most 0.1 requests and 0.02 txns for each znode are taken by", (_, paths) => {
+  const changed = znodesOf(paths, { data: "b" });
+  const move = (keepsSource: boolean) => async (zk: Client) =>
+    (await moveSubtree(zk, "/t", "/u", { signal, dryRun: false, keepsSource }))[
+      keepsSource ? "copied" : "deleted"
+    ];
+  test.each<[string, (zk: Client) => Promise<number>]>([
+    ["an export", async (zk) => (await exportAll(zk)).znodes.length],
+    ["a streamed export", ACTIONS["a streamed export"]![1]],
+    ["an import", async (zk) => (await importTo(zk, "/u", changed)).created],
+    ["an overwrite", async (zk) => (await importTo(zk, "/t", changed, { existing: "overwrite" })).updated],
+    ["a copy", move(true)],
+    ["a move", move(false)],
+  ])("%s", async (_, action) => {
+    const { actor, zk, run } = await distant(paths);
+    const [requests, zxid] = [actor.route.requests, zk.lastZxid];
+    expect(await run(action(zk))).toBe(paths.length);
+    expect((actor.route.requests - requests) / paths.length).toBeLessThanOrEqual(0.1);
+    expect((zk.lastZxid - zxid) / paths.length).toBeLessThanOrEqual(0.02);
   });
 });
 
@@ -231,7 +262,8 @@ describe("concurrent trials", () => {
   test("are repeated singly after a lost connection, which skips no write", async () => {
     const { actor, zk, run } = await distant(["", "/n700"]);
     await run(zk.setAcl("/t/n700", READ_ACL));
-    actor.route.onRequest = (frame) => (frame.length > 4000 ? "loseRequest" : undefined);
+    actor.route.onRequest = (frame) =>
+      frame.readInt32BE(4) === OpCode.multi && frame.length > 4000 ? "loseRequest" : undefined;
     await expect(run(importTo(zk, "/t", znodes))).rejects.toThrow("does not let you create /t/n700/a");
   });
 });

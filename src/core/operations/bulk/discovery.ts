@@ -89,9 +89,10 @@ export function serveReport(context: ReadContext, path: string): ErrorCode {
   return ErrorCode.OK;
 }
 
-/** Serves the one inspection that is cheap enough for a multiRead. Returns false, and writes nothing, otherwise. */
+/** Serves the inspections that are cheap enough for a multiRead. Returns false, and writes nothing, otherwise. */
 export function serveZnodeInspection(context: ReadContext, path: string): boolean {
-  return path.endsWith(INSPECTIONS.znode) && serveReport(context, path) === ErrorCode.OK;
+  const isCheap = path.endsWith(INSPECTIONS.summary) || path.endsWith(INSPECTIONS.znode);
+  return isCheap && serveReport(context, path) === ErrorCode.OK;
 }
 
 function featureFlags({ offersBulkWrites, options }: ReadContext): Uint8Array {

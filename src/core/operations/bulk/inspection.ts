@@ -1,9 +1,17 @@
-import { INSPECTIONS, type SubtreePolicy, type ZnodeInspection } from "../../../protocol/inspection.ts";
+import {
+  type BatchInspection,
+  INSPECTIONS,
+  type SubtreePolicy,
+  type ZnodeInspection,
+  type ZnodeSummary,
+} from "../../../protocol/inspection.ts";
 import { childOf, nameOf, parentOf, QUOTA_PATH, validatePath } from "../../../protocol/path.ts";
 import type { ActiveRule } from "../../access/rules/rule-set.ts";
+import { aclToText } from "../../auth/acl.ts";
 import { Perms } from "../../auth/perms.ts";
 import { isInSubtree } from "../../tree/subtree-counter.ts";
-import { NO_NODE } from "../../tree/tree-types.ts";
+import { NO_NODE, type NodeRef } from "../../tree/tree-types.ts";
+import { visibleAcl } from "../get-acl.ts";
 import type { ReadContext } from "../operation.ts";
 
 const NAMES = Object.values(INSPECTIONS);
@@ -15,14 +23,18 @@ const MODES = {
 } as const;
 /** Bounds the reply and its cost, because any client can add quotas. */
 const QUOTAS_MAX = 1000;
+/** Bounds a summary, because its reader cannot know the size of an ACL in advance. */
+const SUMMARY_ACL_CHARS_MAX = 2048;
 
 /** The result of the inspection that a missing path stands for (`protocol/inspection.ts`), if any. */
-export function inspectionAt(context: ReadContext, path: string): object | undefined {
+export function inspectionAt(context: ReadContext, path: string): object | null | undefined {
   const isInspection = NAMES.some((name) => path.endsWith(name));
   if (!isInspection || validatePath(path) !== undefined) return undefined;
   if (nameOf(path) === INSPECTIONS.root)
     return { isOpen: context.access.set.authorities.managers.includes("world:anyone") };
   if (nameOf(path) === INSPECTIONS.znode) return inspectZnode(context, parentOf(path)!);
+  if (nameOf(path) === INSPECTIONS.summary) return summaryOf(context, parentOf(path)!);
+  if (nameOf(path) === INSPECTIONS.batch) return batchLimitsAt(context, parentOf(path)!);
   return nameOf(path) === INSPECTIONS.policies ? policiesOf(context, parentOf(path)!) : undefined;
 }
 
@@ -30,12 +42,36 @@ function inspectZnode(context: ReadContext, path: string): ZnodeInspection | und
   const { tree } = context;
   const node = tree.lookup(path);
   if (node === NO_NODE || !context.allows(node, Perms.READ | Perms.ADMIN)) return undefined;
+  return { mayAdminister: context.allows(node, Perms.ADMIN), ...lifetimeOf(context, node) };
+}
+
+function lifetimeOf({ tree }: ReadContext, node: NodeRef): Pick<ZnodeInspection, "mode" | "ttlMs"> {
   const kind = tree.ownerKind(node);
-  return {
-    mayAdminister: context.allows(node, Perms.ADMIN),
-    mode: MODES[kind],
-    ttlMs: kind === "ttl" ? tree.ttlMs(node) : undefined,
-  };
+  return { mode: MODES[kind], ttlMs: kind === "ttl" ? tree.ttlMs(node) : undefined };
+}
+
+function summaryOf(context: ReadContext, path: string): ZnodeSummary | null | undefined {
+  if (!context.mayRead(path)) return undefined;
+  const { tree } = context;
+  const node = tree.lookup(path);
+  if (node === NO_NODE) return null;
+  if (!context.allows(node, Perms.READ | Perms.ADMIN)) return undefined;
+  let chars = 0;
+  for (const { id } of tree.acl(node)) {
+    chars += `${id.scheme}:${id.id}:cdrwa`.length;
+    if (chars > SUMMARY_ACL_CHARS_MAX) return undefined;
+  }
+  const { czxid, aversion, dataLength, numChildren } = tree.stat(node);
+  const { mode, ttlMs } = lifetimeOf(context, node);
+  const acl = visibleAcl(context, node, path).map((entry) => aclToText([entry]));
+  return { acl, stat: { czxid, aversion, dataLength, numChildren }, mode, ttlMs };
+}
+
+function batchLimitsAt({ offersBulkWrites, options, tree }: ReadContext, path: string): BatchInspection {
+  const hasQuota = Iterator.from(tree.quota.prefixes).some(
+    (top) => isInSubtree(path, top) || isInSubtree(top, path),
+  );
+  return { requestBytesMax: options.frameBytesMax, isMultiSafe: offersBulkWrites && !hasQuota };
 }
 
 function policiesOf(context: ReadContext, path: string): SubtreePolicy[] {

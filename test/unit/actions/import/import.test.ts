@@ -18,6 +18,7 @@ import {
   LOST,
   lose,
   NEVER_ABORTED,
+  withoutInspections,
 } from "../../../support/clients/action-world.ts";
 import { override } from "../../../support/override.ts";
 
@@ -105,7 +106,7 @@ test.each([false, true])(
 
 test("a failed write is reported after the others of its level", async () => {
   const root = await world.plant();
-  const client = intercept(world.zk, "create", (path) => path.endsWith("/a") && lose());
+  const client = intercept(withoutInspections(world.zk), "create", (path) => path.endsWith("/a") && lose());
   await expect(run(client, root, znodesOf("/a", "/b"))).rejects.toMatchObject({
     message: `At least 1 of 2 znodes of ${root} were written.`,
     cause: LOST,

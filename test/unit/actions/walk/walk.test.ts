@@ -124,11 +124,8 @@ describe("an export", () => {
   test("skips a znode that is deleted meanwhile, and reports its progress", async () => {
     const root = await world.plant("/gone");
     const steps: unknown[] = [];
-    const client = intercept(
-      world.zk,
-      "getMany",
-      once(() => world.ann.delete(`${root}/gone`)),
-    );
+    const gone = `${root}/gone`;
+    const client = intercept(world.zk, "getMany", (paths) => paths.includes(gone) && world.ann.delete(gone));
     const { znodes } = await read(client, root, (...step) => void steps.push(step));
     expect([znodes.length, steps.join(" ")]).toEqual([1, "1,2 2,2"]);
   });
