@@ -53,8 +53,9 @@ describe.each(rowsOf(UNDOS))("an undo through the %s", (name, undo) => {
     expect((await at.shell("import", file, `${source}/copy`)).code).toBe(0);
     await zk.set(source, "later");
     const zxids = await zxidsOf(`${source}/copy`);
-    expect(zxids.length).toBe(34);
-    expect([await undo(source, { zxid: zxids[20] }), await size(source)]).toEqual([true, 34]);
+    // Each level of the subtree is one txn.
+    expect(zxids.length).toBe(3);
+    expect([await undo(source, { zxid: zxids[1] }), await size(source)]).toEqual([true, 34]);
     expect((await zk.getText(source)).value).toBe("later");
   });
 
