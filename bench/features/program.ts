@@ -14,7 +14,7 @@ const work = await SCENARIOS[process.argv[2] as ScenarioName]({
   ...setting,
   library,
   open: () => connect(setting.far),
-  openNear: () => connect(setting.near),
+  openNear: () => connect(setting.client ?? setting.near),
 });
 console.log("ready");
 await once(process.stdin, "data");

@@ -1,6 +1,6 @@
 // The ways to run a feature once. Each run has a new server, so that no feature pays for another's log or garbage.
 
-import { execFileSync } from "node:child_process";
+import { type ChildProcess, execFileSync } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { createInterface } from "node:readline";
@@ -27,7 +27,7 @@ export interface Trial extends Pick<Setting, "size" | "shape" | "seed" | "checko
 
 export type Run = (trial: Trial) => Promise<Cost>;
 
-async function withServer(
+export async function withServer(
   { context, side, roundTripMs }: Trial,
   port: "client" | "admin",
   work: (cluster: Cluster, link: Link, near: string) => Promise<Cost>,
@@ -47,10 +47,10 @@ async function withServer(
   return await work(cluster, link, `127.0.0.1:${nearPort}`);
 }
 
-function programOf(
+export function programOf(
   name: ScenarioName,
   { size, shape, seed, checkout }: Trial,
-  places: Pick<Setting, "far" | "near" | "packages">,
+  places: Pick<Setting, "far" | "near" | "client" | "packages">,
 ): string[] {
   return [
     process.execPath,
@@ -66,9 +66,9 @@ export function program(
   { port = "client", dropsLink = false }: { port?: "client" | "admin"; dropsLink?: boolean } = {},
 ): Run {
   return (trial) =>
-    withServer(trial, port, ({ pids }, link, near) =>
+    withServer(trial, port, ({ pids, port: clientPort }, link, near) =>
       measureProgram(
-        programOf(name, trial, { far: link.address, near }),
+        programOf(name, trial, { far: link.address, near, client: `127.0.0.1:${clientPort}` }),
         { link, serverPid: pids[0]! },
         () => dropsLink && link.drop(),
       ),
@@ -95,6 +95,15 @@ export function curator(name: ScenarioName): Run {
     });
 }
 
+/** Waits for a line of a process, and fails if it ends first. */
+export function untilPrinted(child: ChildProcess, readiness: RegExp): Promise<void> {
+  return new Promise((resolve, reject) => {
+    child.once("error", reject).once("exit", () => reject(new Error(`${child.spawnfile} has ended`)));
+    for (const stream of [child.stdout!, child.stderr!])
+      createInterface(stream).on("line", (line) => readiness.test(line) && resolve());
+  });
+}
+
 /** Runs a scenario against another product's server, which is ready once it has printed `readiness`. */
 function against(
   name: ScenarioName,
@@ -105,11 +114,7 @@ function against(
   return async (trial) => {
     const [port, directory] = [await freePort(), mkdtempSync(join(trial.context.scratch, "peer-"))];
     using server = launch(await commandOf(port), directory);
-    await new Promise<void>((resolve, reject) => {
-      server.once("error", reject).once("exit", () => reject(new Error(`${server.spawnfile} has ended`)));
-      for (const stream of [server.stdout!, server.stderr!])
-        createInterface(stream).on("line", (line) => readiness.test(line) && resolve());
-    });
+    await untilPrinted(server, readiness);
     using link = await Link.open(port, trial.roundTripMs);
     const places = { far: link.address, near: `127.0.0.1:${port}`, packages: packages?.() };
     return await measureProgram(programOf(name, trial, places), { link, serverPid: server.pid! });

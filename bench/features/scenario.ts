@@ -10,6 +10,8 @@ export interface Setting {
   /** The server behind the link, and the same server without it. */
   readonly far: string;
   readonly near: string;
+  /** The client port of our server without the link, also if the other two are its AdminServer. */
+  readonly client?: string | undefined;
   readonly size: number;
   readonly shape: Shape;
   readonly seed: number;

@@ -3,6 +3,8 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
+import type { Client } from "../../../src/client/index.ts";
+import { forEachIndex } from "../../../test/support/for-each-index.ts";
 import { inSeries, range, type Scenario, type ScenarioContext } from "../scenario.ts";
 import { plant, TREE, treeOf } from "../shapes.ts";
 
@@ -20,6 +22,15 @@ function testServers(start: "startTestServer" | "startTestEnsemble"): Scenario {
       );
       await inSeries(size, async () => (await testing[start]())[Symbol.asyncDispose]());
     };
+}
+
+/** Makes `size` calls on a value of 1 MB, eight at a time. */
+function onLargeValue(call: (zk: Client, path: string, data: Uint8Array) => Promise<unknown>): Scenario {
+  return async ({ open, size }) => {
+    const [zk, data] = [await open(), Buffer.alloc(1_000_000, "x")];
+    const { path } = await zk.create("/large", { data });
+    return () => forEachIndex(size, 8, () => call(zk, path, data));
+  };
 }
 
 export const CALL_SCENARIOS = {
@@ -61,6 +72,8 @@ export const CALL_SCENARIOS = {
   async connects({ open, size }) {
     return () => Promise.all(range(size).map(async () => (await open()).close()));
   },
+  largeGets: onLargeValue((zk, path) => zk.get(path)),
+  largeSets: onLargeValue((zk, path, data) => zk.set(path, data)),
   testServer: testServers("startTestServer"),
   testEnsemble: testServers("startTestEnsemble"),
 } satisfies Record<string, Scenario>;
