@@ -1,7 +1,7 @@
 // Every feature, through each interface that users call, with a peer or a floor.
 
-import { WorkerQueue } from "../../src/recipes/index.ts";
 import { zxidText } from "../../src/protocol/zxid.ts";
+import { WorkerQueue } from "../../src/recipes/index.ts";
 import { counted } from "../report.ts";
 import { through, vitest } from "./other-runs.ts";
 import { bareNode, bullMq, command, curator, etcd, program, type Run, type Scene } from "./runs.ts";
@@ -12,7 +12,18 @@ import { plant, type Shape } from "./shapes.ts";
 
 export interface Feature {
   readonly name: string;
-  readonly group: "library" | "recipes" | "many-keys" | "queues" | "job-control" | "commands" | "transfers" | "schemas" | "http" | "dashboard" | "proxy";
+  readonly group:
+    | "library"
+    | "recipes"
+    | "many-keys"
+    | "queues"
+    | "job-control"
+    | "commands"
+    | "transfers"
+    | "schemas"
+    | "http"
+    | "dashboard"
+    | "proxy";
   /** `N` stands for the size. */
   readonly title: string;
   /** The usual size. */
@@ -190,10 +201,13 @@ export const FEATURES: readonly Feature[] = [
   scenario("many-keys", "multiLock", "A `MultiLock` of N new keys", 20, WRITES),
   scenario("many-keys", "configReaders", "N `liveConfig` readers of one path start", 100, WATCHED_GETS),
   scenario("many-keys", "configChange", "A change reaches N of them", 100, WATCHED_GETS),
-  scenario("many-keys", "picksAfterFailures", `${counted(PICKS)} picks among N instances, a third failed`, 200, [
-    "The same without failures",
-    program("picks"),
-  ]),
+  scenario(
+    "many-keys",
+    "picksAfterFailures",
+    `${counted(PICKS)} picks among N instances, a third failed`,
+    200,
+    ["The same without failures", program("picks")],
+  ),
 
   scenario("queues", "jobs", "A worker handles N jobs", 500, ["BullMQ", bullMq("bullJobs")]),
   scenario("queues", "delayedJobs", "A worker handles N delayed jobs", 500, [
@@ -255,7 +269,13 @@ export const FEATURES: readonly Feature[] = [
 
   withSchemas("schema-set", "`set` of one of N values with schemas", 100, 'set /values/0 {"port":80} SERVER'),
   withSchemas("schema-shell-set", "The same in the shell", 100, 'cli SERVER set /values/0 {"port":80}'),
-  withSchemas("schema-import", "`import` of N values with schemas", 100, "export /values values.json SERVER", "import values.json /copy SERVER"),
+  withSchemas(
+    "schema-import",
+    "`import` of N values with schemas",
+    100,
+    "export /values values.json SERVER",
+    "import values.json /copy SERVER",
+  ),
   withSchemas("schema-copy", "`copy` of N values with schemas", 100, "copy /values /copy SERVER"),
   withSchemas("schema-apps", "`apps` checks N values with schemas", 100, "apps SERVER"),
 

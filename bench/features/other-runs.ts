@@ -24,7 +24,14 @@ export function through(hop: "proxy" | "pipe", name: ScenarioName): Run {
       const args =
         hop === "pipe"
           ? ["-e", PIPE, String(port), String(cluster.port)]
-          : [join(trial.checkout, "dist/bin/menagerie.js"), "proxy", "--server", near, "--listen", `127.0.0.1:${port}`];
+          : [
+              join(trial.checkout, "dist/bin/menagerie.js"),
+              "proxy",
+              "--server",
+              near,
+              "--listen",
+              `127.0.0.1:${port}`,
+            ];
       using child = launch([process.execPath, ...args]);
       await untilPrinted(child, /listens on/);
       using link = await Link.open(port, trial.roundTripMs);

@@ -13,7 +13,10 @@ export const CALLS = 10;
 export const keyOf = (at: number): string => `key-${at}`;
 
 /** Puts jobs with keys that are due in an hour, and resolves with their ids. */
-export async function fillQueue(queue: InstanceType<Library["WorkerQueue"]>, size: number): Promise<string[]> {
+export async function fillQueue(
+  queue: InstanceType<Library["WorkerQueue"]>,
+  size: number,
+): Promise<string[]> {
   const ids: string[] = [];
   await forEachIndex(size, 64, async (at) => {
     ids[at] = await queue.put({ at }, { key: keyOf(at), delayMs: HOUR_MS });
@@ -55,7 +58,10 @@ function scenariosOf(controlOf: (context: ScenarioContext) => Promise<Control>) 
   const withJobs =
     (work: (control: Control, ids: readonly string[]) => Promise<unknown>): Scenario =>
     async (context) => {
-      const ids = await fillQueue(new context.library.WorkerQueue(await context.openNear(), QUEUE), context.size);
+      const ids = await fillQueue(
+        new context.library.WorkerQueue(await context.openNear(), QUEUE),
+        context.size,
+      );
       const control = await controlOf(context);
       return () => work(control, ids);
     };
