@@ -1,6 +1,7 @@
 // The paths at which clients read which operations this server offers. They are served without being in the tree. As
 // znodes they would be replicated, and an Apache member would announce operations that it does not have.
 
+import { Buffer } from "node:buffer";
 import { BULK_READS, BULK_WRITES, encodeOffer, OFFER_PATH_PREFIX } from "../../../protocol/bulk-discovery.ts";
 import { ErrorCode } from "../../../protocol/error-code.ts";
 import { INSPECTIONS } from "../../../protocol/inspection.ts";
@@ -80,7 +81,7 @@ export function serveOffer(context: ReadContext, path: string): boolean {
 export function serveReport(context: ReadContext, path: string): ErrorCode {
   const inspection = inspectionAt(context, path);
   if (inspection !== undefined) {
-    writeReply(context, new TextEncoder().encode(JSON.stringify(inspection)));
+    writeReply(context, Buffer.from(JSON.stringify(inspection)));
     return ErrorCode.OK;
   }
   if (path !== RULES_REPORT_PATH && path !== WRITERS_REPORT_PATH) return ErrorCode.NONODE;

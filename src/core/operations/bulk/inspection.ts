@@ -30,12 +30,13 @@ const SUMMARY_ACL_CHARS_MAX = 2048;
 export function inspectionAt(context: ReadContext, path: string): object | null | undefined {
   const isInspection = NAMES.some((name) => path.endsWith(name));
   if (!isInspection || validatePath(path) !== undefined) return undefined;
-  if (nameOf(path) === INSPECTIONS.root)
+  const [name, parent] = [nameOf(path), parentOf(path)!];
+  if (name === INSPECTIONS.root)
     return { isOpen: context.access.set.authorities.managers.includes("world:anyone") };
-  if (nameOf(path) === INSPECTIONS.znode) return inspectZnode(context, parentOf(path)!);
-  if (nameOf(path) === INSPECTIONS.summary) return summaryOf(context, parentOf(path)!);
-  if (nameOf(path) === INSPECTIONS.batch) return batchLimitsAt(context, parentOf(path)!);
-  return nameOf(path) === INSPECTIONS.policies ? policiesOf(context, parentOf(path)!) : undefined;
+  if (name === INSPECTIONS.znode) return inspectZnode(context, parent);
+  if (name === INSPECTIONS.summary) return summaryOf(context, parent);
+  if (name === INSPECTIONS.batch) return batchLimitsAt(context, parent);
+  return name === INSPECTIONS.policies ? policiesOf(context, parent) : undefined;
 }
 
 function inspectZnode(context: ReadContext, path: string): ZnodeInspection | undefined {
