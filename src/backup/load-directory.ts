@@ -12,6 +12,7 @@ import {
   pathIn,
   snapshotNames,
 } from "../storage/directory/file-names.ts";
+import { findLostLog } from "../storage/directory/log-mark.ts";
 import { COMMITTED, recordedCommit } from "../storage/directory/safety-record.ts";
 import { filesFrom, findRecord } from "../storage/log/log-reader.ts";
 import { type ReplayOptions, replayLog } from "../storage/recovery/log-replay.ts";
@@ -76,8 +77,9 @@ async function loadOnce(
   { snapDir, logDir }: VersionDirectories,
   warn: (text: string) => void,
 ): Promise<LoadedDirectory> {
-  // This is read first, so that the files of a running server reach at least as far.
+  // These are read first, so that the files of a running server reach at least as far.
   const committed = await recordedCommit(disk, snapDir);
+  const lostLog = await findLostLog(disk, { snapDir, logDir });
   const { loaded, skipped } = await loadNewestSnapshot({
     disk,
     directory: snapDir,
@@ -94,6 +96,7 @@ async function loadOnce(
     (await replayDamage({ ...replay, recordBytesMax: FIELD_BYTES_MAX }, warn)) ??
     missingEnd(target, logDir, files.at(-1), skipped[0]) ??
     missingCommits(target, logDir, committed) ??
+    lostLog ??
     digestDamage(target, logDir) ??
     (await markedDamage(disk, snapDir));
   if (damage !== undefined) return { database: target, damage };

@@ -18,6 +18,7 @@ import {
   pathIn,
   snapshotNames,
 } from "../../storage/directory/file-names.ts";
+import { findLostLog } from "../../storage/directory/log-mark.ts";
 import { unlessMissing } from "../../storage/disk-errors.ts";
 import { listSets, type ServerFiles, SetAside, UNKNOWN_DROP } from "../../storage/set-aside/set-aside.ts";
 import { hasData, type SetFiles } from "../../storage/set-aside/set-names.ts";
@@ -58,6 +59,7 @@ export async function inspectMember(
   });
   const names = await namesIn(disk, directory.snapDir);
   const [install] = installNames(names);
+  const lostLog = install === undefined ? await findLostLog(disk, directory) : undefined;
   const logs = logNames(await namesIn(disk, directory.logDir));
   // A snapshot that waits to be installed replaces all other files at the next start.
   const snapshots = install === undefined ? snapshotNames(names) : [install];
@@ -105,7 +107,7 @@ export async function inspectMember(
     lineage: lineage.epochs.filter((start) => !skips(start, recovered?.lastZxid ?? ZXID_ZERO)),
     tree,
     txns,
-    damage: [...damage, ...epochs.damage],
+    damage: [...damage, ...(lostLog === undefined ? [] : [lostLog]), ...epochs.damage],
     notes: notes.filter((note) => note !== false),
     setAside,
   };

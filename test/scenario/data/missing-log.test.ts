@@ -3,6 +3,7 @@ import { cpSync, mkdirSync, readdirSync, renameSync, rmSync, statSync, writeFile
 import { join } from "node:path";
 import { afterEach, describe, expect, it, onTestFinished } from "vitest";
 import { connect } from "../../../src/client/index.ts";
+import { logNames } from "../../../src/storage/directory/file-names.ts";
 import { runRecover } from "../../../src/tools/recover/run-recover.ts";
 import { runMenagerie } from "../../support/cli/run-menagerie.ts";
 import { runTool } from "../../support/clients/tool-run.ts";
@@ -64,6 +65,29 @@ describe("a standalone server with a dataLogDir", () => {
     const message = await served({ dataDir, dataLogDir }).catch((error: Error) => error.message);
     rmSync(/delete (.*)\.$/.exec(String(message))![1]!);
     expect(await served({ dataDir, dataLogDir })).toBe(0);
+  });
+
+  it("has files that commands read only up to an explicit zxid once the newest log is gone", async () => {
+    const { dataDir, dataLogDir } = await stoppedServer();
+    const { server, port } = await startInProcessServer({ dataDir, dataLogDir });
+    {
+      await using zk = await connect(`127.0.0.1:${port}`);
+      await zk.set("/n1", "newest");
+    }
+    await server.close();
+    const run = (line: string) =>
+      runMenagerie([...line.split(" "), "--data-dir", dataDir, "--data-log-dir", dataLogDir]);
+    expect(await run("get /n1")).toMatchObject({ code: 0, out: "newest\n" });
+    const logs = join(dataLogDir, "version-2");
+    rmSync(join(logs, logNames(readdirSync(logs)).at(-1)!.name));
+    for (const line of ["get /n1", "get /n1 --at now", "export /n1", "history /n1", "undo /n1"])
+      expect(await run(line), line).toMatchObject({
+        code: 1,
+        out: "",
+        err: expect.stringMatching(/has no log file from log\.d on.*0xc/s),
+      });
+    for (const line of ["get /n1 --at 0xc", "export /n1 --at 0xc", "history /n1 --to 0xc"])
+      expect(await run(line), line).toMatchObject({ code: 0 });
   });
 
   it("refuses to start without the setting, until the logs are moved", async () => {

@@ -8,6 +8,7 @@ import type { BackupVerb } from "../../../src/cli/commands/backup/run-backup-com
 import { runBackupCommand } from "../../../src/cli/commands/backup/run-backup-command.ts";
 import type { Zxid } from "../../../src/protocol/zxid.ts";
 import { nodeClock } from "../../../src/server/node-ports.ts";
+import { LOG_MARK } from "../../../src/storage/directory/log-mark.ts";
 import { COMMITTED, encodeSafetyRecord } from "../../../src/storage/directory/safety-record.ts";
 import { commandsOf } from "../../support/clients/backup-commands.ts";
 import { LoggedHistory } from "../../support/data/logged-history.ts";
@@ -100,6 +101,14 @@ const DAMAGE: [what: string, finding: string, cause: (files: Directory) => unkno
     ({ change }) => {
       change(COMMITTED, () => encodeSafetyRecord((writer) => writer.writeZxid(0x3_0000_0014 as Zxid)));
       change(LAST, keepRecords(9));
+    },
+  ],
+  [
+    "the newest log is gone",
+    `has no log file from ${LAST} on`,
+    ({ change, remove }) => {
+      change(LOG_MARK, () => encodeSafetyRecord((writer) => writer.writeZxid(0x3_0000_0001 as Zxid)));
+      return remove(LAST);
     },
   ],
   [

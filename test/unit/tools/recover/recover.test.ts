@@ -16,6 +16,7 @@ import { makeZxid, type Zxid } from "../../../../src/protocol/zxid.ts";
 import { SafetyFiles } from "../../../../src/server/ensemble/safety/safety-files.ts";
 import { SILENT_LOG } from "../../../../src/server/start-server.ts";
 import { openDataDirectory } from "../../../../src/storage/directory/data-directory.ts";
+import { LOG_MARK } from "../../../../src/storage/directory/log-mark.ts";
 import { COMMITTED, encodeSafetyRecord } from "../../../../src/storage/directory/safety-record.ts";
 import { truncateLog } from "../../../../src/storage/log/log-truncate.ts";
 import { createNodeDisk } from "../../../../src/storage/node-disk.ts";
@@ -88,6 +89,15 @@ describe("keeping a damaged member produces clean files with all readable data",
       (fixture) => fixture.log(createBody("/a")).remove("log.7"),
       ZNODES - 3,
       "txns are missing",
+    ],
+    [
+      "a missing newest log",
+      (fixture) => {
+        const record = encodeSafetyRecord((writer) => writer.writeZxid(makeZxid(0, 7)));
+        fixture.write(LOG_MARK, record).write(COMMITTED, record).remove("log.7");
+      },
+      ZNODES - 3,
+      "has no log file from log.7 on",
     ],
     ["zeroed sectors", (fixture) => fixture.logWithHole(), ZNODES + 9, "zeroed sectors"],
     ["no snapshot", (fixture) => fixture.remove("snapshot"), ZNODES, "No snapshot found"],
