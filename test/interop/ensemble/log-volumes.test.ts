@@ -3,7 +3,8 @@ import { cpSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { connect } from "../../../src/client/index.ts";
-import { logNames } from "../../../src/storage/directory/file-names.ts";
+import { logName, logNames, snapshotNames } from "../../../src/storage/directory/file-names.ts";
+import { LOG_MARK } from "../../../src/storage/directory/log-mark.ts";
 import { decodeSafetyRecord } from "../../../src/storage/directory/safety-record.ts";
 import { EnsembleProcesses } from "../../support/ensemble/ensemble.ts";
 import { treeErrors } from "../../support/ensemble/ensemble-verdict.ts";
@@ -11,6 +12,8 @@ import { releasedServer } from "../../support/release/released-code.ts";
 import type { ServerProcess } from "../../support/servers/server-process.ts";
 import { until } from "../../support/until.ts";
 import { SUBJECT } from "../support/suite.ts";
+import { untilLogsAreEqual } from "./equal-logs.ts";
+import { syncModeOf } from "./sync-mode.ts";
 
 const logsOf = (member: ServerProcess): string => join(member.directory, "logs", "version-2");
 
@@ -125,5 +128,66 @@ describe.each(["apache-3.9", "0.11.0"] as const)("beside %s", (other) => {
     member.launch();
     await expectOnAll(ensemble, "/last");
     expect(member.log()).not.toContain("is damaged");
+  });
+});
+
+describe("a member whose marked log file Apache has removed", () => {
+  const logFiles = ({ dataDir }: ServerProcess): string[] =>
+    logNames(readdirSync(join(dataDir, "version-2"))).map(({ name }) => name);
+
+  it("returns without a repair after a purge", async () => {
+    await using ensemble = await EnsembleProcesses.create({ members: [SUBJECT, SUBJECT, SUBJECT] });
+    const member = ensemble.member(1);
+    await ensemble.startAll(3);
+    await writeThrough(member, "/first");
+    await member.stop();
+    const marked = logFiles(member).at(-1)!;
+    member.configure({ snapCount: 20, "autopurge.purgeInterval": 1 });
+    member.become("apache-3.9");
+    await ensemble.startMembers(1);
+    const hasRolled = async (): Promise<boolean> => {
+      await using client = await connect(member.address);
+      for (let count = 0; count < 20; count++) await client.set("/first", "");
+      return snapshotNames(readdirSync(join(member.dataDir, "version-2"))).length > 6;
+    };
+    await until("it has taken enough snapshots", hasRolled, 90_000);
+    await member.stop();
+    await ensemble.startMembers(1);
+    await until("its start has purged the file", () => !logFiles(member).includes(marked), 60_000);
+    await writeThrough(member, "/last");
+    await ensemble.replaceKind(1, SUBJECT);
+    await expectOnAll(ensemble, "/last");
+    expect(member.log()).not.toContain("is damaged");
+  });
+
+  it("is repaired after a truncation that no txn has followed", async () => {
+    await using ensemble = await EnsembleProcesses.create({ members: ["apache-3.9", "apache-3.9", SUBJECT] });
+    const member = ensemble.member(3);
+    await ensemble.startAll(3);
+    await writeThrough(member, "/first");
+    await untilLogsAreEqual(ensemble);
+    await ensemble.stop(1, 2, 3);
+    const committed = logFiles(member);
+    // The first txn after a start begins a file. The paused followers never read it.
+    await ensemble.startAll(3);
+    for (const sid of [1, 2]) ensemble.member(sid).pause();
+    const session = connect(member.address).then(
+      (client) => client.close(),
+      () => {},
+    );
+    const record = join(member.dataDir, "version-2", LOG_MARK);
+    const marked = (): string => logName(decodeSafetyRecord(readFileSync(record))!.readZxid());
+    await until("it has marked a new file", () => !committed.includes(marked()), 20_000);
+    await ensemble.kill(1, 2, 3);
+    await session;
+    await ensemble.startMembers(1, 2);
+    member.become("apache-3.9");
+    expect(await syncModeOf(member, () => ensemble.startMembers(3))).toBe("TRUNC");
+    await member.stop();
+    expect(logFiles(member)).toEqual(committed);
+    member.become(SUBJECT);
+    member.launch();
+    await expectOnAll(ensemble, "/first");
+    expect(member.log()).toContain("is repaired");
   });
 });
