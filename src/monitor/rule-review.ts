@@ -94,30 +94,6 @@ export function unknownClients(
     );
 }
 
-/**
- * Only the present rules govern earlier values. Returns a sentence for each rule with `history=` whose clients may now
- * see a period that a removed rule has hidden from them.
- *
- * @param rules those that remain
- * @param replacement the rule that was added in the same txn. With `read=`, it starts the history of its subtree anew.
- */
-export function openedHistory(
-  removed: RuleStatus,
-  rules: readonly RuleStatus[],
-  replacement?: RuleStatus,
-): string[] {
-  if (!isEnforcedRestriction(removed)) return [];
-  const { name, readers } = parsed(removed);
-  const next = replacement && isEnforcedRestriction(replacement) ? parsed(replacement) : undefined;
-  if (readers === undefined || (next?.readers !== undefined && isInSubtree(name, next.name))) return [];
-  const grants = rules.filter(({ effect, reportOnly }) => effect === "history" && reportOnly !== true);
-  return grants.flatMap((status) => {
-    const grant = parsed(status);
-    if (!isInSubtree(name, grant.name) && !isInSubtree(grant.name, name)) return [];
-    return `Rule ${removed.id} also hid earlier values of ${name}, including its deleted znodes. The clients of rule ${status.id} can now read those since that rule was added. To keep them private, replace rule ${status.id} with an equal one, which starts their history anew.`;
-  });
-}
-
 function isEnforcedRestriction({ effect, reportOnly }: RuleStatus): boolean {
   return effect === "restrict" && reportOnly !== true;
 }

@@ -226,9 +226,24 @@ test.each([
   ["/teams/a/inner block --report-only", "remove 4", false],
   [`/teams/a/inner write=${ANN}`, "remove 4", false],
   ["/other block", "remove 4", false],
-])("after `rule add subtree %s`, `rule %s` warns that history opens: %s", async (rule, change, warns) => {
-  const { administer } = await teams();
+  ["/teams/a/inner block", "remove 4 2", false],
+  ["/other block", "remove 0", false],
+])("after `rule add subtree %s`, `rule %s` needs --force: %s", async (rule, change, opensHistory) => {
+  const { administer, as } = await teams();
   await administer(`rule add subtree ${rule}`);
-  const { err } = await administer(`rule ${change}`);
-  expect(/Rule 4 also hid earlier values.*clients of rule 2 /.test(err)).toBe(warns);
+  const { code, err } = await as("root", `rule ${change}`);
+  expect([code, /rule 4 also hides earlier values.*clients of rule 2\./.test(err)]).toEqual([
+    Number(opensHistory),
+    opensHistory,
+  ]);
+  if (opensHistory) await administer(`rule ${change} --force`);
+});
+
+test("the dashboard does not remove a rule that hides earlier values from a team", async () => {
+  const { administer, page } = await teams();
+  await administer("rule add subtree /teams/a/inner block");
+  const operator = page();
+  await operator.signIn({ user: "root", password: "pw" });
+  await expect(operator.call("removeRule", { id: "4" })).rejects.toThrow("also hides earlier values");
+  expect((await administer("rule list")).out).toContain("/teams/a/inner block");
 });

@@ -12,7 +12,7 @@ import {
 import { wallMs } from "../../../base/real-time.ts";
 import { counted, shellWord } from "../../../base/text.ts";
 import { parseRule, RuleError } from "../../../core/access/rules/rule.ts";
-import { LOCKOUT_ADVICE, lockouts, openedHistory, unknownClients } from "../../../monitor/rule-review.ts";
+import { LOCKOUT_ADVICE, lockouts, unknownClients } from "../../../monitor/rule-review.ts";
 import { authoritiesText } from "../../../protocol/rule-authorities.ts";
 import type { RuleStatus, RulesReport, SubtreeWriters } from "../../../protocol/rules.ts";
 import { printable } from "../../../tools/printable.ts";
@@ -75,7 +75,7 @@ function store(invocation: RuleInvocation, words: readonly string[], replacedId?
     if (!reportOnly) requireConsent(lockedOut, flags);
     const expires = flags.expires === undefined ? old?.expires : Math.round(wallMs() + flags.expires * 1000);
     const comment = flags.comment ?? old?.comment;
-    const id = await addRule(client, { rule: text, reportOnly, expires, comment }, old);
+    const id = await addRule(client, { rule: text, reportOnly, expires, comment }, old, flags.force);
     const result = await added(sessions, flags, id, old);
     return { ...result, warnings: [...(reportOnly ? lockedOut : []), ...(result.warnings ?? [])] };
   });
@@ -105,7 +105,6 @@ async function added(
   replaced?: RuleStatus,
 ): Promise<Result> {
   const reports = await reportsOf(sessions);
-  const rules = mergeReports(reports);
   const status = reports
     .flatMap((report) => report.rules)
     .find((each) => each.id === id && each.problem === undefined);
@@ -129,11 +128,7 @@ async function added(
       ...authorityLines(reports),
       ...(status.reportOnly ? [next] : []),
     ],
-    warnings: [
-      ...ruleWarnings(reports, id),
-      ...unknownClients(id, reports, writers, replaced),
-      ...(replaced ? openedHistory(replaced, rules, status) : []),
-    ],
+    warnings: [...ruleWarnings(reports, id), ...unknownClients(id, reports, writers, replaced)],
   };
 }
 
@@ -148,12 +143,10 @@ function authorityLines([report]: readonly RulesReport[]): string[] {
 /** `menagerie rule remove`. */
 export function remove(invocation: RuleInvocation): Promise<number> {
   return run(invocation, async (sessions) => {
-    const removed = await removeRules(sessions.clients[0]!, invocation.args);
-    const reports = await reportsOf(sessions);
+    const removed = await removeRules(sessions.clients[0]!, invocation.args, invocation.flags.force);
     return {
       json: { removed: removed.map(({ id }) => id) },
       lines: removed.map(({ id, rule }) => `Removed rule ${id}: ${rule || "(damaged)"}`),
-      warnings: removed.flatMap((rule) => openedHistory(rule, mergeReports(reports))),
     };
   });
 }
