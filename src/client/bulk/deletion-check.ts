@@ -12,7 +12,7 @@ import { KeeperError } from "../errors.ts";
 import { op } from "../operations.ts";
 import { listMany, readEach } from "./bulk-reads.ts";
 import { listPages } from "./children-pages.ts";
-import { forEachPath } from "./path-batches.ts";
+import { forEachPath, withHalfOfCalls } from "./path-batches.ts";
 import { scanChildren } from "./scan-calls.ts";
 
 const PAGE_SIZE = 1000;
@@ -62,12 +62,10 @@ export async function checkDeletion(
   };
   // One child of each parent shows whether all may be deleted. That is checked while the next znodes are listed.
   const unchecked: string[] = [];
-  const check = () => forEachPath(context, unchecked.splice(0), (path) => permissions.require(path));
+  const half = withHalfOfCalls(context);
+  const check = () => forEachPath(half, unchecked.splice(0), (path) => permissions.require(path));
   const visit = async (paths: readonly string[]): Promise<void> => {
-    const [, results] = await Promise.all([
-      check(),
-      readEach(context, paths, options, op.children, firstChild),
-    ]);
+    const [, results] = await Promise.all([check(), readEach(half, paths, options, op.children, firstChild)]);
     const lists = new Map(paths.map((path, at) => [path, results[at]!]));
     await forEachPath(context, paths, async (path) => {
       const list = lists.get(path)!;

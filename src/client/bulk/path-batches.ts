@@ -24,6 +24,12 @@ export async function forEachPath<R>(
   return inParallel(paths, work, limit);
 }
 
+/** The context for each of two steps that run at the same time, so that they share the limit of {@link forEachPath}. */
+export function withHalfOfCalls(context: CallContext): CallContext {
+  const { settings } = context;
+  return { ...context, settings: { ...settings, pendingCallsMax: Math.ceil(settings.pendingCallsMax / 2) } };
+}
+
 /** Splits paths into batches that each fit into one multi or multiRead. */
 export function requestBatches(
   { client, settings }: CallContext,

@@ -106,6 +106,17 @@ scenario(
 );
 
 scenario(
+  "deleteAll stays within the limit of pending calls while it checks one level and lists the next",
+  async (a, b) => {
+    const parents = Array.from({ length: 8 }, (_, n) => `/t/${n}`);
+    await plant(b, ["/t", ...parents.flatMap((path) => [path, `${path}/leaf`])]);
+    await a.zk.deleteAll("/t");
+    expect(await b.zk.exists("/t")).toBeNull();
+  },
+  { pendingCallsMax: 5 },
+);
+
+scenario(
   "the batches of a view fit into a request although its prefix is long",
   async (a) => {
     const view = a.zk.namespace(`/${"語".repeat(60)}`);
