@@ -32,8 +32,13 @@ export function writeListedNames(
   return count;
 }
 
-/** Writes the Stat of the znode at `path`, which counts only the listed children. */
+/** The Stat of the znode at `path`, which counts only the listed children. */
+export function listedStatOf(tree: DataTree, node: NodeRef, path: string | null): Stat {
+  return unlistedChildOf(tree, path) === NO_NODE ? tree.stat(node) : listedStat(tree.stat(node));
+}
+
+/** Writes the result of {@link listedStatOf}, usually without an allocation. */
 export function writeListedStat(tree: DataTree, node: NodeRef, path: string | null, body: JuteWriter): void {
   if (unlistedChildOf(tree, path) === NO_NODE) tree.writeStat(node, body);
-  else Stat.write(body, listedStat(tree.stat(node)));
+  else Stat.write(body, listedStatOf(tree, node, path));
 }

@@ -7,6 +7,7 @@ import {
 } from "../../../protocol/inspection.ts";
 import { childOf, nameOf, parentOf, QUOTA_PATH, validatePath } from "../../../protocol/path.ts";
 import type { ActiveRule } from "../../access/rules/rule-set.ts";
+import { listedStatOf } from "../../access/rules/unlisted.ts";
 import { aclToText } from "../../auth/acl.ts";
 import { Perms } from "../../auth/perms.ts";
 import { isInSubtree } from "../../tree/subtree-counter.ts";
@@ -23,6 +24,8 @@ const MODES = {
 } as const;
 /** Bounds the reply and its cost, because any client can add quotas. */
 const QUOTAS_MAX = 1000;
+/** Comparing a path with that of a quota takes longer than a step of a listing. */
+const VISITS_PER_QUOTA = 3;
 /** Bounds a summary, because its reader cannot know the size of an ACL in advance. */
 const SUMMARY_ACL_CHARS_MAX = 2048;
 
@@ -62,16 +65,23 @@ function summaryOf(context: ReadContext, path: string): ZnodeSummary | null | un
     chars += `${id.scheme}:${id.id}:cdrwa`.length;
     if (chars > SUMMARY_ACL_CHARS_MAX) return undefined;
   }
-  const { czxid, aversion, dataLength, numChildren } = tree.stat(node);
+  const { czxid, aversion, dataLength, numChildren } = listedStatOf(tree, node, path);
   const { mode, ttlMs } = lifetimeOf(context, node);
   const acl = visibleAcl(context, node, path).map((entry) => aclToText([entry]));
   return { acl, stat: { czxid, aversion, dataLength, numChildren }, mode, ttlMs };
 }
 
-function batchLimitsAt({ offersBulkWrites, options, tree }: ReadContext, path: string): BatchInspection {
-  const hasQuota = Iterator.from(tree.quota.prefixes).some(
-    (top) => isInSubtree(path, top) || isInSubtree(top, path),
-  );
+/** The paths that have a quota. Any client can add more, so each one counts towards the cost of the read. */
+function* quotaTops({ tree }: ReadContext): Generator<string> {
+  for (const top of tree.quota.prefixes) {
+    tree.countVisits(VISITS_PER_QUOTA);
+    yield top;
+  }
+}
+
+function batchLimitsAt(context: ReadContext, path: string): BatchInspection {
+  const { offersBulkWrites, options } = context;
+  const hasQuota = quotaTops(context).some((top) => isInSubtree(path, top) || isInSubtree(top, path));
   return { requestBytesMax: options.frameBytesMax, isMultiSafe: offersBulkWrites && !hasQuota };
 }
 
@@ -96,7 +106,7 @@ function policiesOf(context: ReadContext, path: string): SubtreePolicy[] {
         deniesWrites: !access.may("write", rule.name),
       }),
     );
-  for (const top of tree.quota.prefixes) {
+  for (const top of quotaTops(context)) {
     if (policies.length >= rules.length + QUOTAS_MAX) break;
     if (!isRelevant(top)) continue;
     const limitsPath = `${QUOTA_PATH}${top}/zookeeper_limits`;

@@ -5,7 +5,7 @@ import { OFFER_PATH_PREFIX } from "../../../../src/protocol/bulk-discovery.ts";
 import type { ScanPage } from "../../../../src/protocol/children-scan.ts";
 import { scanPath } from "../../../../src/protocol/children-scan.ts";
 import { ErrorCode } from "../../../../src/protocol/error-code.ts";
-import type { SubtreePolicy } from "../../../../src/protocol/inspection.ts";
+import type { SubtreePolicy, ZnodeSummary } from "../../../../src/protocol/inspection.ts";
 import { INSPECTIONS } from "../../../../src/protocol/inspection.ts";
 import { JuteWriter } from "../../../../src/protocol/jute-writer.ts";
 import { readMultiResponse } from "../../../../src/protocol/multi.ts";
@@ -98,6 +98,7 @@ test("no list or Stat shows the znode of the rules, and all show its sibling", (
     expect(Stat.read(body).numChildren, read.name).toBe(1);
   }
   expect(scan({ path: "/zookeeper" }).entries.find(({ name }) => name === "config")!.children).toBe(1);
+  expect(reportOf<ZnodeSummary>(client, `${path}/${INSPECTIONS.summary}`).stat.numChildren).toBe(1);
 });
 
 test("the number of descendants leaves out each hidden subtree once", () => {
@@ -212,6 +213,30 @@ describe("an inspection", () => {
       ["/a/z", "rule 2", false],
     ]);
     expect(policies().map(({ restrictsWrites }) => restrictsWrites)).toEqual([true, true, true]);
+  });
+
+  test("of an ACL shows no more than a getACL under a rule", () => {
+    const { admin, call, client } = start(
+      wire.create("/a/x", { acl: [wire.acl(31, "world", "anyone"), wire.acl(1, "digest", "ann:secret")] }),
+    );
+    const path = `/a/x/${INSPECTIONS.summary}`;
+    expect(reportOf<ZnodeSummary>(client, path).acl[1]).toBe("digest:ann:secret:r");
+    storeRule(admin, "subtree /a write=nobody");
+    expect(reportOf<ZnodeSummary>(client, path).acl[1]).toBe("digest:ann:x:r");
+    storeRule(admin, "subtree /a/x read=sasl:bob");
+    for (const hidden of [path, `/a/x/missing/${INSPECTIONS.summary}`, `/a/x/${INSPECTIONS.batch}`]) {
+      expect(call(wire.getData(hidden)).err).toBe(NOAUTH);
+      const { body } = call(wire.multiRead(wire.getData(hidden)));
+      expect(readMultiResponse(body)).toMatchObject([{ err: NOAUTH }]);
+    }
+  });
+
+  test.each(["batch", "policies"] as const)("of the %s is charged for every quota that it compares", (name) => {
+    const tops = numbered("/zookeeper/quota/other", 50);
+    const { client, harness } = start(...tops.flatMap((top) => [top, `${top}/zookeeper_limits`]));
+    const before = harness.machine.database.tree.visits;
+    reportOf(client, `/a/${INSPECTIONS[name]}`);
+    expect(harness.machine.database.tree.visits - before).toBeGreaterThanOrEqual(tops.length);
   });
 
   test.each(["an ACL", "a rule"])("omits the limits of a quota that %s hides", (by) => {
