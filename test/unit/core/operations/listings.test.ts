@@ -231,13 +231,16 @@ describe("an inspection", () => {
     }
   });
 
-  test.each(["batch", "policies"] as const)("of the %s is charged for every quota that it compares", (name) => {
-    const tops = numbered("/zookeeper/quota/other", 50);
-    const { client, harness } = start(...tops.flatMap((top) => [top, `${top}/zookeeper_limits`]));
-    const before = harness.machine.database.tree.visits;
-    reportOf(client, `/a/${INSPECTIONS[name]}`);
-    expect(harness.machine.database.tree.visits - before).toBeGreaterThanOrEqual(tops.length);
-  });
+  test.each(["batch", "policies"] as const)(
+    "of the %s is charged for every quota that it compares",
+    (name) => {
+      const tops = numbered("/zookeeper/quota/other", 50);
+      const { client, harness } = start(...tops.flatMap((top) => [top, `${top}/zookeeper_limits`]));
+      const before = harness.machine.database.tree.visits;
+      reportOf(client, `/a/${INSPECTIONS[name]}`);
+      expect(harness.machine.database.tree.visits - before).toBeGreaterThanOrEqual(tops.length);
+    },
+  );
 
   test.each(["an ACL", "a rule"])("omits the limits of a quota that %s hides", (by) => {
     const limits = "/zookeeper/quota/a/zookeeper_limits";
