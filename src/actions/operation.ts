@@ -4,6 +4,7 @@ import {
   MARKER_CHECKS,
   MARKER_INTERVAL_MS,
   type OperationMarker,
+  STOP_MARKER_CHECKS,
 } from "../protocol/operation-marker.ts";
 import { pathAndAncestors } from "../protocol/path.ts";
 import { zxidText } from "../protocol/zxid.ts";
@@ -25,7 +26,7 @@ export interface TrackedWrites extends Pick<ActionOptions, "onProgress"> {
   readonly isBegun?: boolean;
   /** A subtree that contains all writes of the operation, if `path` does not. */
   readonly scope?: string;
-  /** Whether the writes are a recursive delete, and so have no markers. */
+  /** Whether the writes are a recursive delete, and so get a marker only if they stop. */
   readonly isRecursiveDelete?: boolean;
 }
 
@@ -55,6 +56,7 @@ export async function trackWrites(
     return { ...progress, since, undo: undoTarget() };
   } catch (error) {
     if (!isBegun && progress.done === 0 && !mayHaveWritten(error)) throw error;
+    if (isRecursiveDelete) await markLast(client, path, STOP_MARKER_CHECKS);
     throw new IncompleteError(error, { ...progress, path, since, verb, finish, undo: undoTarget() });
   }
 }
@@ -99,15 +101,24 @@ export async function asOneOperation<T>(
     return await write(anchor);
   } finally {
     clearInterval(timer);
-    const end = mark(client, anchor, "end").catch(() => {});
-    // Without a connection the marker waits in the queue, ahead of the session's next write.
-    if (client.state === "connected") await end;
+    await markLast(client, anchor, MARKER_CHECKS.end);
   }
 }
 
 /** Logs a marker. `anchor` is the result of {@link readableAncestor}. */
 export function mark(client: Client, anchor: string, kind: OperationMarker): Promise<unknown> {
-  return client.multi(Array.from({ length: MARKER_CHECKS[kind] }, () => op.check(anchor)));
+  return logChecks(client, anchor, MARKER_CHECKS[kind]);
+}
+
+/** Logs the marker after an operation's last write. Never rejects. */
+async function markLast(client: Client, path: string, checks: number): Promise<void> {
+  const logged = logChecks(client, path, checks).catch(() => {});
+  // Without a connection the marker waits in the queue, ahead of the session's next write.
+  if (client.state === "connected") await logged;
+}
+
+function logChecks(client: Client, path: string, length: number): Promise<unknown> {
+  return client.multi(Array.from({ length }, () => op.check(path)));
 }
 
 /** A check needs READ. The highest ancestor is the least likely to be changed by the operation. */

@@ -7,6 +7,12 @@ export const MARKER_CHECKS = { begin: 11, progress: 12, end: 13 } as const;
 
 export type OperationMarker = keyof typeof MARKER_CHECKS;
 
+/**
+ * The number of checks in the marker that follows a recursive delete that was stopped. They name its root. A complete
+ * one needs no marker, because its last txn deletes that root.
+ */
+export const STOP_MARKER_CHECKS = 14;
+
 /** The time between progress markers. It bounds how far undo searches the log to see that a txn stands alone. */
 export const MARKER_INTERVAL_MS = 5000;
 

@@ -15,7 +15,7 @@ export interface LoggedOperation {
   readonly txns: number;
   /** Undefined if its txn does not list its paths. */
   readonly changed: Changed | undefined;
-  /** Whether it is a deletion whose extent has been inferred, because no marker records it. */
+  /** Whether it is a deletion whose extent has been inferred, because no marker records its beginning. */
   readonly isInferred?: boolean;
 }
 
@@ -26,7 +26,7 @@ export interface Changed {
   readonly areSubtrees: boolean;
   /** True if it has only set their data. */
   readonly isDataOnly?: boolean;
-  /** Those that it has deleted, and has not created too. It is absent for a recursive delete. */
+  /** Those that it has deleted, and has not created too. It is absent for whole subtrees. */
   readonly removed?: ReadonlySet<string>;
 }
 

@@ -15,6 +15,7 @@ import { recursiveDelete } from "./recursive-delete.ts";
 import {
   changesOf,
   listedPaths,
+  MARKED_PAUSE_MS,
   markerOf,
   PAUSE_MS,
   type PathChange,
@@ -23,9 +24,6 @@ import {
   setsOnlyData,
   txnOf,
 } from "./session-txns.ts";
-
-/** The longest pause within a marked operation, which may have waited for an election. */
-const MARKED_PAUSE_MS = 120_000;
 
 /**
  * The operation that a txn belongs to: one that its client has marked, a recursive delete by any client, or only the txn.

@@ -99,7 +99,7 @@ export async function* runQuery(provided: HistoryQuery, options: QueryOptions): 
       const text = `${zxidText(to)} is one of ${txns} txns of one operation, from ${zxidText(first)} to ${zxidText(last)}. The plan reverts them together`;
       planNotes.push({ type: "note", text });
     }
-    const rest = operation.isInferred && (await subtreeOfOtherDeletes(archive, to, changed!, scope));
+    const rest = operation.isInferred && (await subtreeOfOtherDeletes(archive, to, operation, scope));
     if (rest) {
       const text = `The same session deleted other znodes in ${rest} just before or afterwards. This plan does not restore them`;
       planNotes.push({ type: "note", text });

@@ -1,7 +1,7 @@
 // Reads the txns of one session from the log, and tells what each has changed.
 
 import { OpCode } from "../../protocol/opcode.ts";
-import { MARKER_CHECKS, MARKER_INTERVAL_MS, type OperationMarker } from "../../protocol/operation-marker.ts";
+import { MARKER_CHECKS, MARKER_INTERVAL_MS, type OperationMarker, STOP_MARKER_CHECKS } from "../../protocol/operation-marker.ts";
 import type { TxnBody } from "../../protocol/txn.ts";
 import { ZXID_ZERO, type Zxid } from "../../protocol/zxid.ts";
 import { type LogRecord, timeOf } from "../../storage/log/log-format.ts";
@@ -11,6 +11,9 @@ import type { Archive } from "../replay/archive.ts";
 
 /** Txns of one session do not belong together across a longer pause, unless a marker says so. */
 export const PAUSE_MS = 3 * MARKER_INTERVAL_MS;
+
+/** The longest pause within a marked operation, which may have waited for an election. */
+export const MARKED_PAUSE_MS = 120_000;
 
 export interface PathChange {
   readonly path: string;
@@ -107,9 +110,18 @@ export function deletedPaths(body: TxnBody): string[] | undefined {
 
 /** The marker that a txn is, if any. */
 export function markerOf(body: TxnBody): OperationMarker | undefined {
+  const count = repeatedCheck(body)?.count;
+  return (Object.keys(MARKER_CHECKS) as OperationMarker[]).find((kind) => MARKER_CHECKS[kind] === count);
+}
+
+/** The root of the recursive delete whose stop a txn records, if any. */
+export function stoppedRootOf(body: TxnBody): string | undefined {
+  const check = repeatedCheck(body);
+  return check?.count === STOP_MARKER_CHECKS ? check.path : undefined;
+}
+
+function repeatedCheck(body: TxnBody): { readonly path: string; readonly count: number } | undefined {
   if (body.type !== OpCode.multi) return undefined;
-  const paths = new Set(body.txns.map((txn) => (txn.type === OpCode.check ? txn.path : null)));
-  if (paths.size !== 1 || paths.has(null)) return undefined;
-  const kinds = Object.keys(MARKER_CHECKS) as OperationMarker[];
-  return kinds.find((kind) => MARKER_CHECKS[kind] === body.txns.length);
+  const [path, ...others] = new Set(body.txns.map((txn) => (txn.type === OpCode.check ? txn.path : null)));
+  return typeof path === "string" && others.length === 0 ? { path, count: body.txns.length } : undefined;
 }

@@ -1,6 +1,7 @@
 // Which txns an undo takes for one operation.
 
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { deleteSubtree } from "../../../src/actions/delete.ts";
 import { asOneOperation } from "../../../src/actions/operation.ts";
 import { sendHistoryQuery } from "../../../src/client/feed/send-history-query.ts";
 import { type Client, CREATOR_ACL, connect, op, parseAcl } from "../../../src/client/index.ts";
@@ -137,6 +138,18 @@ describe("a recursive delete", () => {
       expect(await notesOf(zxid)).toEqual([expect.stringContaining(`in ${root} just`)]);
     await zk.deleteAll(root);
     expect(await notesOf(zxids[0]!)).toEqual([]);
+  });
+
+  test("that a command has stopped between small txns is reverted whole", async () => {
+    const root = await newTree("/a", "/b", "/c", "/d", "/e");
+    const stop = new AbortController();
+    const onProgress = (done: number) => done >= 2 && stop.abort();
+    await expect(deleteSubtree(zk, root, { signal: stop.signal, batchSize: 1, onProgress })).rejects.toThrow();
+    const { pzxid, numChildren } = (await zk.exists(root))!;
+    const lines = await planOf(pzxid);
+    expect(numChildren).toBeLessThan(4);
+    expect(summaryOf(lines, root)).toHaveLength(5 - numChildren);
+    expect(JSON.stringify(lines)).not.toContain("not restore");
   });
 
   test("below a parent that the viewer may not list reveals neither names nor data", async () => {

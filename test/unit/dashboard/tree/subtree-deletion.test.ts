@@ -101,11 +101,12 @@ describe.each(["with", "without"])("%s comparisons, the deletion", (mode) => {
     expect(await run(path)).toBe(0);
   });
 
-  test("that was stopped is undone as a whole", async () => {
+  test("that was stopped is undone as a whole, without another client's write to the rest", async () => {
     const path = await world.plant(...Array.from({ length: 1600 }, (_, at) => `/${at}`));
     const original = RootGuard.prototype.check;
     let batches = 0;
-    vi.spyOn(RootGuard.prototype, "check").mockImplementation(function (this: RootGuard) {
+    vi.spyOn(RootGuard.prototype, "check").mockImplementation(async function (this: RootGuard) {
+      await world.ann.set(path, `${batches}`);
       return ++batches > 3 ? lose() : original.call(this);
     });
     await expect(run(path)).rejects.toThrow("1500 of 1601");
@@ -113,7 +114,7 @@ describe.each(["with", "without"])("%s comparisons, the deletion", (mode) => {
     const target = { path, scope: "subtree", zxid: zxidText((await world.zk.exists(path))!.pzxid) } as const;
     const [preview] = await collect(previewRestore(world.zk, target));
     await collect(restore(world.zk, { ...preview!, ...target }));
-    expect(await world.size(path)).toBe(1601);
+    expect([await world.size(path), (await world.zk.exists(path))!.version]).toEqual([1601, batches]);
   });
 
   test("is undone as a whole", async () => {

@@ -1,7 +1,8 @@
 import { describe, expect, test } from "vitest";
 import { changedByOthers, operationOf } from "../../../../src/history/queries/operation.ts";
+import { subtreeOfOtherDeletes } from "../../../../src/history/queries/recursive-delete.ts";
 import { OpCode } from "../../../../src/protocol/opcode.ts";
-import { MARKER_CHECKS, type OperationMarker } from "../../../../src/protocol/operation-marker.ts";
+import { MARKER_CHECKS, type OperationMarker, STOP_MARKER_CHECKS } from "../../../../src/protocol/operation-marker.ts";
 import type { TxnBody } from "../../../../src/protocol/txn.ts";
 import { TURNS, zx } from "../../../support/data/storage.ts";
 import { deleteBody, logged, session, setDataBody } from "../../../support/data/tree.ts";
@@ -14,10 +15,10 @@ function bodyOf(word: string): TxnBody {
   }
   if (word.startsWith("-")) return deleteBody(word.slice(1));
   if (word.startsWith("/")) return setDataBody(word, null, 1);
-  return {
-    type: OpCode.multi,
-    txns: Array(MARKER_CHECKS[word as OperationMarker]).fill({ type: OpCode.check, path: "/", version: 0 }),
-  };
+  const [count, path] = word.startsWith("stop")
+    ? [STOP_MARKER_CHECKS, word.slice("stop".length)]
+    : [MARKER_CHECKS[word as OperationMarker], "/"];
+  return { type: OpCode.multi, txns: Array(count).fill({ type: OpCode.check, path, version: 0 }) };
 }
 
 /**
@@ -65,11 +66,22 @@ describe.each([1, 2, 100])("with %i txns in a log", (size) => {
       ],
     ],
     ["-/r/a /r/b -/r/b -/r", [[1], [3, 4]]],
-    ["*/r/a/x */r/b/x other:*/r/o /beat */r/b/y */r/c", [[1, 2, 5, 6], [3]]],
-    ["*/r/a */r/b */r/c@16 */r/d */s/a", [[1, 2], [3, 4], [5]]],
-    ["*/r/a /r/new */r/b -/r/single */r/c", [[1], [3], [4], [5]]],
-    ["*/r/a other:/r/a0 */r/a", [[1], [3]]],
-    ["begin */r/a end */r/b */r/c", [[2], [4, 5]]],
+    // A cleanup job's batches look like those of a recursive delete, but are none.
+    ["*/r/logs/a */r/logs/b@10 */r/users/a@20", [[1], [2], [3]]],
+    ["*/r/a/x -/r/b/x other:*/r/o /beat -/r/b -/r/c stop/r", [[1, 2, 5, 6], [3]]],
+    ["*/r/s/a */r/t/a */r/t/b stop/r/t */r/u/a", [[1], [2, 3], [5]]],
+    ["-/r/a -/r/b@16 -/r/c stop/r", [[1], [2, 3]]],
+    ["-/r/a /r/new -/r/b -/r/c stop/r", [[1], [3, 4]]],
+    ["-/r/a -/r/b other:stop/r", [[1], [2]]],
+    ["-/r/a stop/r -/r/b stop/r -/r/c", [[1, 3], [5]]],
+    ["-/r/a stop/r -/r/b -/r", [[1, 3, 4]]],
+    [
+      "-/r/a -/r other:/r -/r/b -/r/c stop/r",
+      [
+        [1, 2],
+        [4, 5],
+      ],
+    ],
     ["-/rr/a -/r/a other:-/r/b -/r", [[1], [2, 4]]],
   ])("%s has the operations %j, from whichever txn they are sought", async (script, operations) => {
     const archive = await archiveOf(script);
@@ -82,6 +94,21 @@ describe.each([1, 2, 100])("with %i txns in a log", (size) => {
         });
         expect(await operationOf(archive, zx(zxid), true)).toMatchObject({ first: zxid, last: zxid });
       }
+  });
+
+  test.each<[string, number, string | undefined]>([
+    ["*/r/logs/a */r/logs/b@10 */r/users/a@20", 1, "/r"],
+    ["-/r/a -/r/b@40 -/r", 3, "/r"],
+    ["-/r/a -/r/b@40 -/r", 1, "/r"],
+    ["-/r/a -/r/b@40 -/r/c stop/r", 3, "/r"],
+    ["-/r/a -/r/b -/r/c stop/r", 2, undefined],
+    ["-/r/a -/r/b@121 -/r", 3, undefined],
+    ["-/r/a -/r other:/r -/r/a -/r", 5, undefined],
+  ])("after %s, the undo of txn %i leaves deleted znodes in %s", async (script, zxid, subtree) => {
+    const archive = await archiveOf(script);
+    const operation = await operationOf(archive, zx(zxid), false);
+    const scope = { path: "/", depth: Infinity };
+    expect(await subtreeOfOtherDeletes(archive, zx(zxid), operation, scope)).toBe(subtree);
   });
 
   test.each(["progress /a /b", "/a /b end", "begin /a@121 end"])("%s lacks its beginning", async (script) => {
