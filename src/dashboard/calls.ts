@@ -144,7 +144,13 @@ export const CALLS: { readonly [Name in keyof Responses]: (call: PageCall) => Pr
 
   stats: async ({ client, validate }) => readStats(await client(), validate(ARGUMENTS.paths).paths),
   read: async ({ client, validate }) => readMany(await client(), validate(ARGUMENTS.paths).paths),
-  znode: async ({ client, validate }) => readZnode(await client(), validate(ARGUMENTS.path).path),
+  async znode({ client, validate, signIn, caller, token }) {
+    const session = await client();
+    const { path } = validate(ARGUMENTS.path);
+    const znode = await readZnode(session, path);
+    await signIn.confirmAt(caller, token, path);
+    return znode;
+  },
   count: async ({ client, validate }) => (await client()).countDescendants(validate(ARGUMENTS.path).path),
   quota: async ({ client, validate }) => readQuota(await client(), validate(ARGUMENTS.path).path),
   aclWarning: async ({ client }) => (await openRootWarning(await client())) ?? null,

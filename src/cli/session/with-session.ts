@@ -26,6 +26,8 @@ export interface SessionContext extends ViewContext {
   readonly connection: CommandConnection;
   /** The `jute.maxbuffer` of the client, if it is configured. */
   readonly requestBytesMax: number | undefined;
+  /** The credentials of the session. A file with them may be a pipe, which cannot be read again. */
+  readonly auth: ConnectOptions["auth"];
   /**
    * From now on SIGTERM interrupts the command as Ctrl-C does, and ends the process only after the command has reported.
    * It is for work that can stop midway. Other commands keep the default, which also ends a blocked process.
@@ -77,7 +79,7 @@ export function withSession(
   options: ConnectOptions = {},
 ): Promise<number> {
   const { flags, variables, output } = invocation;
-  return withConnection(invocation, options, async (connection, { requestBytesMax, tls }) => {
+  return withConnection(invocation, options, async (connection, { requestBytesMax, auth, tls }) => {
     const interrupt = new AbortController();
     const { signal } = interrupt;
     // Ctrl-C closes the session properly. A second one exits the process.
@@ -102,6 +104,7 @@ export function withSession(
       ...viewOutput(plainConsole(output), flags.json === true, output.out),
       connection,
       requestBytesMax,
+      auth,
       client: guardedClient(connection, TIMEOUT_MS, signal),
       paint: painter(process.stdout.isTTY === true, variables),
       signal,

@@ -8,6 +8,32 @@ export type Proof = "right" | "wrong" | "unknown";
 /** The usual values of `DigestAuthenticationProvider.digestAlg`. */
 const ALGORITHMS = ["sha1", "sha256", "sha3-256"];
 
+/** The znode whose ACL names the operators besides the administrator. */
+const OPERATORS_PATH = "/operators";
+
+/** A digest login, and the znodes that its user works on. */
+export interface DigestLogin {
+  readonly user: string;
+  readonly password: string;
+  /** The znode that the user is looking at. Its ACL may confirm the password. */
+  readonly path: string;
+  /** The `path` of the sign-in that has ended, and that this one renews. */
+  readonly earlierPath?: string | undefined;
+}
+
+/** Like {@link proveDigest}, with all the ACLs that count for a login. */
+export async function proveLogin(
+  client: Client,
+  login: DigestLogin,
+  isForbiddenWithout: (path: string) => Promise<boolean>,
+): Promise<Proof> {
+  const { path, earlierPath = OPERATORS_PATH } = login;
+  const proof = await proveDigest(client, login, [path, "/"], isForbiddenWithout);
+  // These may still name a former password, so they do not overrule an ACL by which this one is wrong.
+  const further = [...new Set([earlierPath, OPERATORS_PATH])];
+  return proof === "unknown" ? proveDigest(client, login, further, isForbiddenWithout) : proof;
+}
+
 /**
  * Looks for evidence about a digest password. ZooKeeper accepts every digest password and only derives an identity from
  * it. A password is right if that identity is the super user, or if the ACL of one of `paths` names it.

@@ -3,22 +3,13 @@ import type { Client, ConnectOptions } from "../../client/index.ts";
 import { absence, CallRejectedError, failureOf } from "../failure.ts";
 import { LIMITS } from "../limits.ts";
 import type { Caller } from "../site.ts";
-import { type Proof, proveDigest } from "./digest-proof.ts";
+import { type DigestLogin, type Proof, proveDigest, proveLogin } from "./digest-proof.ts";
 import { CLIENT_OPTIONS, connected, type Visitors } from "./visitors.ts";
 
 /** What the sign-in form sends. */
-export interface Credentials {
+export interface Credentials extends DigestLogin {
   readonly scheme: "digest" | "sasl" | "certificate" | "none";
-  readonly user: string;
-  readonly password: string;
-  /** The znode that the visitor is looking at. Its ACL may confirm a digest password. */
-  readonly path: string;
-  /** The `path` of the sign-in that has ended, and that this one renews. */
-  readonly earlierPath?: string | undefined;
 }
-
-/** The znode whose ACL names the operators besides the administrator. */
-const OPERATORS_PATH = "/operators";
 
 /** Longer names share a count, which limits the memory for the counts. */
 const USER_CHARS_MAX = 256;
@@ -39,6 +30,8 @@ export class SignIn {
   /** The attempts in the current minute that have not succeeded, for each address and for each of its users. */
   #attempts = new Map<string, number>();
   #minuteEndsMs = 0;
+  /** The credentials of the local sign-ins whose password nothing has confirmed yet. */
+  readonly #unconfirmed = new WeakMap<Client, Credentials>();
 
   constructor(visitors: Visitors) {
     this.#visitors = visitors;
@@ -83,6 +76,7 @@ export class SignIn {
         client,
         hasPassword ? check : undefined,
       );
+      if (!isVerified) this.#unconfirmed.set(client, credentials);
       uncount();
       return token;
     } catch (error) {
@@ -92,6 +86,17 @@ export class SignIn {
         throw new CallRejectedError("AUTHFAILED", "This server requires a user and a password.");
       throw new CallRejectedError("AUTHFAILED", credentials.scheme === "sasl" ? SASL_FAILED : WRONG);
     }
+  }
+
+  /** Confirms the password of a sign-in later, if the ACL of a znode that its user is looking at names it. */
+  async confirmAt(caller: Caller, token: string, path: string): Promise<void> {
+    const visit = this.#visitors.signedIn(caller, token);
+    const credentials = visit && this.#unconfirmed.get(visit.client);
+    if (visit === undefined || credentials === undefined) return;
+    const isForbiddenWithout = (at: string) => this.#isForbiddenWithout(caller, at);
+    if ((await proveDigest(visit.client, credentials, [path], isForbiddenWithout)) !== "right") return;
+    this.#unconfirmed.delete(visit.client);
+    visit.operator = { user: credentials.user, isVerified: true };
   }
 
   async #isStillRight(client: Client, caller: Caller, credentials: Credentials): Promise<boolean> {
@@ -112,16 +117,13 @@ export class SignIn {
     // With allowSaslFailedClients a failed login keeps its connection, so being connected is no proof.
     if (credentials.scheme === "sasl")
       return (await client.whoAmI()).some(({ scheme }) => scheme === "sasl") ? "right" : "wrong";
-    const isForbiddenWithout = async (path: string): Promise<boolean> => {
-      const read = this.#visitors.anonymous(caller).client.getAcl(path).catch(absence);
-      // A server that admits no anonymous session says nothing about this password.
-      return (await read.catch(() => undefined)) === "NOAUTH";
-    };
-    const { path, earlierPath = OPERATORS_PATH } = credentials;
-    const proof = await proveDigest(client, credentials, [path, "/"], isForbiddenWithout);
-    // These may still name a former password, so they do not overrule an ACL by which this one is wrong.
-    const further = [...new Set([earlierPath, OPERATORS_PATH])];
-    return proof === "unknown" ? proveDigest(client, credentials, further, isForbiddenWithout) : proof;
+    return proveLogin(client, credentials, (path) => this.#isForbiddenWithout(caller, path));
+  }
+
+  async #isForbiddenWithout(caller: Caller, path: string): Promise<boolean> {
+    const read = this.#visitors.anonymous(caller).client.getAcl(path).catch(absence);
+    // A server that admits no anonymous session says nothing about this password.
+    return (await read.catch(() => undefined)) === "NOAUTH";
   }
 
   /**

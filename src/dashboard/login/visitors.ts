@@ -26,7 +26,7 @@ const CONNECT_TIMEOUT_MS = 5_000;
 export interface Visit {
   readonly client: Client;
   readonly callerKey: string;
-  readonly operator: DashboardUser | null;
+  operator: DashboardUser | null;
   readonly startedMs: number;
   /** Ends the session. Every use refreshes it. */
   readonly idleTimer: NodeJS.Timeout;

@@ -2,7 +2,7 @@ import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { removalsOf } from "../../../src/applications/queue-stalls.ts";
 import { Source } from "../../../src/applications/source.ts";
-import { parseAcl } from "../../../src/client/index.ts";
+import { digestAcl, parseAcl } from "../../../src/client/index.ts";
 import { WorkerQueue } from "../../../src/recipes/index.ts";
 import { PAUSES } from "../../support/cli/front-ends.ts";
 import {
@@ -59,8 +59,21 @@ describe.each(Object.keys(PAUSES))("a pause through the %s", (name) => {
   });
 });
 
-test("apps shows the login that has paused a queue, and the time, in its text and its gauges", async () => {
+/** A queue that everybody may pause, and whose ACL names bob's password. */
+async function queueOfBob(): Promise<string> {
   const path = await stalledQueue();
+  await zk.setAcl(path, [...digestAcl("bob", "secret"), ...parseAcl("world:anyone:cdrwa")]);
+  return path;
+}
+
+test.each(["bob:wrong", "eve:unknown"])("a pause with --auth %s does not name that user", async (auth) => {
+  const path = await queueOfBob();
+  await menagerie("apps", "pause", path, "--auth", auth);
+  expect((await stateOf(path)).paused.pausedBy).not.toContain(`digest:${auth.split(":")[0]}`);
+});
+
+test("apps shows the login that has paused a queue, and the time, in its text and its gauges", async () => {
+  const path = await queueOfBob();
   expect((await menagerie("apps", "pause", path, "--auth", "bob:secret")).out).toContain(
     `apps resume ${path}`,
   );

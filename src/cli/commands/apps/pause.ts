@@ -2,6 +2,8 @@ import { hostname } from "node:os";
 import { changePause } from "../../../applications/pause.ts";
 import { pauseChangeText } from "../../../applications/wording.ts";
 import { wallMs } from "../../../base/real-time.ts";
+import type { Identity } from "../../../client/index.ts";
+import { proveLogin } from "../../../dashboard/login/digest-proof.ts";
 import { printable } from "../../../tools/printable.ts";
 import { commandHint } from "../../frame/command-hint.ts";
 import type { Invocation } from "../../frame/definition.ts";
@@ -19,11 +21,25 @@ export function pauseOrResume(
   const queue = checkPath(args[0]!);
   const user = variables.USER ?? variables.USERNAME;
   const unnamed = `${user ? `${user}@` : ""}${hostname()}`;
-  const change = async ({ connection, out }: SessionContext) => {
-    const result = await changePause(connection.client, { queue, action, unnamed });
+  const change = async (context: SessionContext) => {
+    const { connection, out } = context;
+    const confirmed = action === "pause" ? await confirmedUsers(context, queue) : [];
+    const isConfirmed = ({ scheme, user }: Identity) => scheme !== "digest" || confirmed.includes(user);
+    const result = await changePause(connection.client, { queue, action, unnamed, isConfirmed });
     out(printable(pauseChangeText(queue, result, wallMs())));
     if (action === "pause") out(printable(commandHint("To resume it", ["apps", "resume", queue], flags)));
     return { queue, ...result };
   };
   return withSession(invocation, change, READER_OPTIONS);
+}
+
+/** The session's digest users whose password an ACL confirms. */
+async function confirmedUsers({ client, auth = [] }: SessionContext, path: string): Promise<string[]> {
+  const users: string[] = [];
+  for (const each of auth) {
+    const [, user = "", password = ""] = /^([^:]*):(.*)$/s.exec(String(each.auth)) ?? [];
+    // Without a second session to compare with, only an ACL that shows its hashes can confirm.
+    if ((await proveLogin(client, { user, password, path }, async () => false)) === "right") users.push(user);
+  }
+  return users;
 }

@@ -241,6 +241,28 @@ test("/operators and the path of an ended sign-in confirm only the password that
   ]).toEqual(["UNPROVEN", "UNPROVEN", "UNPROVEN", "AUTHFAILED"]);
 });
 
+test("a local password is confirmed as soon as its user views a znode whose ACL names it", async () => {
+  const visitors = new Visitors();
+  onTestFinished(() => visitors.close());
+  const caller = pageCaller({ connect: (options) => connectLazily(world.server.connectString, options) });
+  const signIn = new SignIn(visitors);
+  const path = await world.plant();
+  const signInWith = (password: string) =>
+    signIn.attempt(caller, { scheme: "digest", user: "carl", password, path }, true);
+  const tokens = [await signInWith("right"), await signInWith("wrong")];
+  const areVerified = () =>
+    Promise.all(
+      tokens.map(async (token) => {
+        const visit = visitors.signedIn(caller, token)!;
+        await CALLS.znode(pageCall({ path }, { signIn, caller, token, client: async () => visit.client }));
+        return visit.operator!.isVerified;
+      }),
+    );
+  expect(await areVerified()).toEqual([false, false]);
+  await world.zk.setAcl(path, [...digestAcl("carl", "right"), ...parseAcl("world:anyone:r")]);
+  expect(await areVerified()).toEqual([true, false]);
+});
+
 test.each([
   [true, "digest:ann"],
   [false, "a user of the dashboard"],
