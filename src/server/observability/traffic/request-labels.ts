@@ -3,15 +3,16 @@ import { Buffer } from "node:buffer";
 import { type AuthId, identityNameOf } from "../../../core/auth/auth-scheme.ts";
 import type { Request } from "../../../core/pipeline/connections/connection.ts";
 import { firstPathOf } from "../../../core/pipeline/fairness/request-paths.ts";
+import { OFFER_PATH_PREFIX } from "../../../protocol/bulk-discovery.ts";
 import { parseScanPath } from "../../../protocol/children-scan.ts";
 
 const CHARS_MAX = 256;
 const IDENTITIES_MAX = 4;
 
-/** The request's path, cut after `depthMax` levels. For a scan it is the parent's. Undefined if it has none. */
+/** The request's path, cut after `depthMax` levels. For a scan it is the parent's. Undefined if it names no znode. */
 export function pathLabel(request: Request, depthMax: number): string | undefined {
   const path = firstPathOf(request);
-  if (path === undefined || !path.startsWith("/")) return undefined;
+  if (path === undefined || !path.startsWith("/") || path.startsWith(OFFER_PATH_PREFIX)) return undefined;
   const short = shortened(parseScanPath(path)?.path ?? path);
   let end = 0;
   for (let depth = 0; depth < depthMax && end >= 0; depth++) end = short.indexOf("/", end + 1);

@@ -267,6 +267,13 @@ it.each([
   expect([top.total.requests, top.paths.map(({ path }) => path)]).toEqual([1, paths]);
 });
 
+it("a client's query for the server's operations counts as a request, but for no path", () => {
+  const { meter } = loneMeter();
+  meter.served(read("/zookeeper/./operations/1048576", OpCode.getData), client({}), 1, 1, 0);
+  const top = meter.top(1);
+  expect([top.total.requests, top.paths]).toEqual([1, []]);
+});
+
 it("counts a failure of the dashboard, unless it is its request for the rules", () => {
   const { meter } = loneMeter();
   for (const path of ["/zookeeper/config/rules/report", "/secret"])
