@@ -1,4 +1,5 @@
 import { type Signal, signal, useSignal, useSignalEffect } from "@preact/signals";
+import { useRef } from "preact/hooks";
 import type { ZnodeChange } from "../../src/dashboard/shared/api.ts";
 import { Choice, CopyButton, Filter } from "../components/controls.tsx";
 import { Badge, Card, Page, Table, type Tone } from "../components/layout.tsx";
@@ -51,8 +52,8 @@ interface Collection {
 const collections = new Map<string, Collection>();
 let collector = "";
 
-function collectionOf(session: string): Collection {
-  const visitor = `${pageKey.value} ${token.value}`;
+function collectionOf(session: string, user: string): Collection {
+  const visitor = `${pageKey.value} ${token.value} ${user}`;
   // Only the previous user may have been allowed to read those changes.
   if (visitor !== collector) collections.clear();
   collector = visitor;
@@ -100,15 +101,18 @@ function useKeptFilter(key: string, initial: string): Signal<string> {
 /** Changes as they commit. */
 export function LivePage() {
   const session = route.value.path.slice(1);
-  return <LiveFeed key={session} session={session} />;
+  // The page stays when a sign-in ends by itself, but whoever signs in next may be another user.
+  const user = useRef("");
+  user.current = about.value?.operator?.user ?? user.current;
+  return <LiveFeed key={`${session} ${user.current}`} session={session} user={user.current} />;
 }
 
-function LiveFeed({ session }: { session: string }) {
+function LiveFeed({ session, user }: { session: string; user: string }) {
   // The changes of one session have filters of their own, so that a forgotten one hides nothing on the other page.
   const path = useKeptFilter(`live.path.${session}`, "");
   const client = useKeptFilter(`live.client.${session}`, session);
   const kind = useKeptFilter(`live.kind.${session}`, "All");
-  const collection = collectionOf(session);
+  const collection = collectionOf(session, user);
   const { paused } = collection;
   const muted = useSignal<readonly string[]>(JSON.parse(remembered("sessionStorage", "muted") ?? "[]"));
   const setMuted = (paths: readonly string[]): void => {

@@ -167,7 +167,13 @@ async function post(name: string, body: object, abort: AbortSignal | undefined):
 function unwrap<T>(text: string): T {
   // Anything else comes from a proxy that has lost the back end.
   if (!/^\{"(value"|error":\{)/.test(text)) offline();
-  const envelope: Envelope<T> = JSON.parse(text);
+  let envelope: Envelope<T>;
+  try {
+    envelope = JSON.parse(text);
+  } catch {
+    // A proxy may end a response that was cut off as if it were whole.
+    offline();
+  }
   if ("error" in envelope) throw new CallError(envelope.error);
   return envelope.value;
 }

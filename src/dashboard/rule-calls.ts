@@ -102,7 +102,7 @@ async function rejectUnseenClients(
 ): Promise<void> {
   const monitors = await ensemble.monitors();
   const traffic = await readTraffic(monitors, TOP_ENTRIES_MAX * monitors.length, await viewOf(site, client));
-  const others = alsoBlocked(parseRule(text), row, traffic.clients, authorities);
+  const others = alsoBlocked(parseRule(text), row, traffic, authorities);
   if (shown !== undefined && others.every((other) => shown.includes(other))) return;
   throw new CallRejectedError("UNCONFIRMED", ["Confirm whom this rule also blocks:", ...others].join("\n"));
 }

@@ -3,7 +3,7 @@ import { parseRule, type Rule } from "../core/access/rules/rule.ts";
 import { isInPrefix, parseIpAddress, parseIpPrefix } from "../core/auth/ip-address.ts";
 import type { RulesReport } from "../protocol/rules.ts";
 import type { Responses } from "./shared/api.ts";
-import { addressOf, clientKeyOf, loginsOf, type TrafficClient } from "./shared/traffic-client.ts";
+import { addressOf, clientKeyOf, loginsOf, type TrafficClient, UNLISTED_CLIENTS } from "./shared/traffic-client.ts";
 
 /** The stored rules that block each of these clients. Administrators are exempt, and have no entry. */
 export function blocksOf(
@@ -23,18 +23,22 @@ export function blocksOf(
   );
 }
 
-/** The labels of those `clients` that a rule for one row of the top clients would also block. Each is one line. */
+/**
+ * The labels of those `clients` that a rule for one row of the top clients would also block. Each is one line.
+ * @param missing the members that have not listed their clients
+ */
 export function alsoBlocked(
   rule: Rule,
   row: TrafficClient,
-  clients: readonly TrafficClient[],
+  { clients, missing }: { readonly clients: readonly TrafficClient[]; readonly missing: readonly string[] },
   authorities: RulesReport["authorities"],
 ): string[] {
   return clients
     .filter((client) => clientKeyOf(client) !== clientKeyOf(row))
     .filter((client) => selects(rule, client) && !isExempt(client, authorities))
     .map(({ address, identity }) => `${address} ${identity.replaceAll("\n", "\\n")}`.trim())
-    .sort();
+    .sort()
+    .concat(missing.map((member) => `${UNLISTED_CLIENTS}${member}`));
 }
 
 function isExempt(client: TrafficClient, { exempt }: RulesReport["authorities"]): boolean {

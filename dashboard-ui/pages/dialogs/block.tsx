@@ -1,5 +1,5 @@
 import { useSignal } from "@preact/signals";
-import { selectorOf } from "../../../src/dashboard/shared/traffic-client.ts";
+import { selectorOf, UNLISTED_CLIENTS } from "../../../src/dashboard/shared/traffic-client.ts";
 import { Dialog } from "../../components/dialog.tsx";
 import { Text } from "../../components/links.tsx";
 import { Notice } from "../../components/states.tsx";
@@ -12,6 +12,9 @@ export function BlockDialog(props: BlockRequest & { report(outcome: Outcome): vo
   const others = useSignal(props.others);
   const selector = selectorOf(target);
   const isAddress = selector.startsWith("address ");
+  const warning = others.value.some((other) => other.startsWith(UNLISTED_CLIENTS))
+    ? "Not all servers have reported their clients. It also blocks:"
+    : `It also blocks ${plural(others.value.length, "other client")}:`;
   const block = async () => {
     try {
       report(await addBlock(target, others.value));
@@ -37,7 +40,7 @@ export function BlockDialog(props: BlockRequest & { report(outcome: Outcome): vo
       </p>
       {others.value.length > 0 && (
         <>
-          <Notice tone="warn">{`It also blocks ${plural(others.value.length, "other client")}:`}</Notice>
+          <Notice tone="warn">{warning}</Notice>
           <ul class="blocked" aria-label="Other clients">
             {others.value.map((other) => (
               <li key={other}>

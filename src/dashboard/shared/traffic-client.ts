@@ -9,6 +9,9 @@ export interface TrafficClient extends ClientLabel {
 /** The name of the dashboard's own sessions in the top lists. */
 export const DASHBOARD_LABEL = "This dashboard";
 
+/** Followed by a member's name, it stands for the clients of that member in a list of those that a block covers. */
+export const UNLISTED_CLIENTS = "Any such client of ";
+
 /** Identifies a row of the top clients or the top sessions. */
 export function clientKeyOf({ session = "", address, identity }: TrafficClient): string {
   return `${session} ${address} ${identity}`;

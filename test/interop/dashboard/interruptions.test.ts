@@ -69,11 +69,11 @@ async function endSignIn(): Promise<void> {
   await tab.see("Your sign-in has ended");
 }
 
-/** Lets the server perform the next such call, and gives the page a proxy's error instead of the reply. */
-async function loseReply(name: string): Promise<void> {
+/** Lets the server perform the next such call, and gives the page a proxy's error, or only a part of the reply. */
+async function loseReply(name: string, body = "Bad gateway"): Promise<void> {
   await tab.page.route(
     `**/api/${name}`,
-    async (route) => route.fulfill({ response: await route.fetch(), body: "Bad gateway" }),
+    async (route) => route.fulfill({ response: await route.fetch(), body }),
     { times: 1 },
   );
 }
@@ -239,7 +239,7 @@ describe("an operation", () => {
     [
       "delete",
       2,
-      /at least 2 znodes.*Undo this change.*menagerie undo \/delete/,
+      /at least 2 znodes.*Undo this change.*menagerie undo \/delete --server \S+:\d+/,
       async () => {
         await tab.press("Delete");
         await tab.answer("Delete", { 'Type "delete" to confirm': "delete" });
@@ -383,7 +383,7 @@ describe("a lost reply", () => {
     await plant("/acl", 0);
     await tab.press("Edit ACL");
     await dialog().getByRole("checkbox", { name: "Write" }).uncheck();
-    await loseReply("setAcl");
+    await loseReply("setAcl", '\n{"value":{"czx');
     await tab.answer("Save");
     await tab.see("Check what was done");
     await tab.answer("Save");

@@ -1,6 +1,7 @@
 import type { Browser } from "playwright-core";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { digestAcl, op } from "../../../src/client/index.ts";
+import { TOKEN_HEADER } from "../../../src/dashboard/shared/api.ts";
 import type { Overview } from "../../../src/monitor/types.ts";
 import { Lock, Semaphore } from "../../../src/recipes/index.ts";
 import { runMenagerie } from "../../support/cli/run-menagerie.ts";
@@ -98,6 +99,29 @@ test("Live keeps its changes while a link is followed, but not for the next visi
   expect(await tab.card("Changes").innerText()).toContain("the first value");
   await tab.press("Sign out");
   await tab.see("No change matches the filters");
+});
+
+test("after a sign-in has ended, Live keeps its changes only for the same user", async () => {
+  await using zk = await fixture.client({ auth: [{ scheme: "digest", auth: "ann:s3cr3t" }] });
+  await zk.create("/private", { acl: digestAcl("ann", "s3cr3t") });
+  await using tab = await Tab.open(browser, fixture.urlOf(1));
+  await tab.go("tree/private", "Permission denied");
+  await tab.signIn({ user: "ann", password: "s3cr3t" });
+  await tab.go("live", "Pause");
+  await zk.set("/private", "for ann only");
+  await tab.see("for ann only");
+  const changesAfterRenewalBy = async (user: string) => {
+    const token = await tab.page.evaluate<string>("sessionStorage.getItem('menagerie.token')");
+    await new DashboardCaller(fixture.adminPorts[0]!, { [TOKEN_HEADER]: token }).call("signOut");
+    await tab.press("Sign in again");
+    await tab.answer("Sign in", { User: user, Password: "s3cr3t" });
+    await tab.see("Sign out");
+    await zk.create(`/seen-by-${user}`);
+    await tab.see(`/seen-by-${user}`, "Changes");
+    return tab.card("Changes").innerText();
+  };
+  expect(await changesAfterRenewalBy("ann")).toContain("for ann only");
+  expect(await changesAfterRenewalBy("bob")).not.toContain("for ann only");
 });
 
 test("a follower's restart is no election, leaves a gap on Live, and marks its changed option everywhere", async () => {

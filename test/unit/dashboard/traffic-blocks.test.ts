@@ -42,5 +42,8 @@ test.each([
   ];
   const authorities = { exempt: ["digest:root"], managers: [] };
   const row = { address: "10.0.0.7", identity };
-  expect(alsoBlocked(parseRule(`${selector} block`), row, clients, authorities)).toEqual(expected);
+  const others = (missing: string[]) =>
+    alsoBlocked(parseRule(`${selector} block`), row, { clients, missing }, authorities);
+  expect(others([])).toEqual(expected);
+  expect(others(["Server 2"])).toEqual([...expected, "Any such client of Server 2"]);
 });
