@@ -3,7 +3,13 @@ import { parseRule, type Rule } from "../core/access/rules/rule.ts";
 import { isInPrefix, parseIpAddress, parseIpPrefix } from "../core/auth/ip-address.ts";
 import type { RulesReport } from "../protocol/rules.ts";
 import type { Responses } from "./shared/api.ts";
-import { addressOf, clientKeyOf, loginsOf, type TrafficClient, UNLISTED_CLIENTS } from "./shared/traffic-client.ts";
+import {
+  addressOf,
+  clientKeyOf,
+  loginsOf,
+  type TrafficClient,
+  UNLISTED_CLIENTS,
+} from "./shared/traffic-client.ts";
 
 /** The stored rules that block each of these clients. Administrators are exempt, and have no entry. */
 export function blocksOf(

@@ -14,7 +14,16 @@ import {
   PATHS_MAX,
   tooManyPaths,
 } from "./logged-operation.ts";
-import { deletedPaths, MARKED_PAUSE_MS, markerOf, PAUSE_MS, pathsOf, sessionTxns, stoppedRootOf, txnOf } from "./session-txns.ts";
+import {
+  deletedPaths,
+  MARKED_PAUSE_MS,
+  markerOf,
+  PAUSE_MS,
+  pathsOf,
+  sessionTxns,
+  stoppedRootOf,
+  txnOf,
+} from "./session-txns.ts";
 
 /** Bounds the search behind a session that does nothing but delete, such as the consumer of a queue. */
 const UNRELATED_TXNS_MAX = 10_000;
@@ -143,7 +152,9 @@ async function* deletionsBeside(
   record: LogRecord,
   direction: 1 | -1,
 ): AsyncGenerator<{ readonly zxid: Zxid; readonly deleted: readonly string[] }> {
-  const parents = pathsOf(txnOf(record).body).map((path) => (parentOf(path) === "/" ? path : parentOf(path)!));
+  const parents = pathsOf(txnOf(record).body).map((path) =>
+    parentOf(path) === "/" ? path : parentOf(path)!,
+  );
   let subtree = commonAncestor(parents);
   let count = 0;
   for await (const { zxid, body } of sessionTxns(archive, record, direction, () => MARKED_PAUSE_MS)) {

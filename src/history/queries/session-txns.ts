@@ -1,7 +1,12 @@
 // Reads the txns of one session from the log, and tells what each has changed.
 
 import { OpCode } from "../../protocol/opcode.ts";
-import { MARKER_CHECKS, MARKER_INTERVAL_MS, type OperationMarker, STOP_MARKER_CHECKS } from "../../protocol/operation-marker.ts";
+import {
+  MARKER_CHECKS,
+  MARKER_INTERVAL_MS,
+  type OperationMarker,
+  STOP_MARKER_CHECKS,
+} from "../../protocol/operation-marker.ts";
 import type { TxnBody } from "../../protocol/txn.ts";
 import { ZXID_ZERO, type Zxid } from "../../protocol/zxid.ts";
 import { type LogRecord, timeOf } from "../../storage/log/log-format.ts";

@@ -144,7 +144,9 @@ describe("a recursive delete", () => {
     const root = await newTree("/a", "/b", "/c", "/d", "/e");
     const stop = new AbortController();
     const onProgress = (done: number) => done >= 2 && stop.abort();
-    await expect(deleteSubtree(zk, root, { signal: stop.signal, batchSize: 1, onProgress })).rejects.toThrow();
+    await expect(
+      deleteSubtree(zk, root, { signal: stop.signal, batchSize: 1, onProgress }),
+    ).rejects.toThrow();
     const { pzxid, numChildren } = (await zk.exists(root))!;
     const lines = await planOf(pzxid);
     expect(numChildren).toBeLessThan(4);

@@ -2,7 +2,11 @@ import { describe, expect, test } from "vitest";
 import { changedByOthers, operationOf } from "../../../../src/history/queries/operation.ts";
 import { subtreeOfOtherDeletes } from "../../../../src/history/queries/recursive-delete.ts";
 import { OpCode } from "../../../../src/protocol/opcode.ts";
-import { MARKER_CHECKS, type OperationMarker, STOP_MARKER_CHECKS } from "../../../../src/protocol/operation-marker.ts";
+import {
+  MARKER_CHECKS,
+  type OperationMarker,
+  STOP_MARKER_CHECKS,
+} from "../../../../src/protocol/operation-marker.ts";
 import type { TxnBody } from "../../../../src/protocol/txn.ts";
 import { TURNS, zx } from "../../../support/data/storage.ts";
 import { deleteBody, logged, session, setDataBody } from "../../../support/data/tree.ts";
