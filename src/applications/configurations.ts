@@ -1,7 +1,7 @@
 import { clientStore } from "../actions/schemas/client-store.ts";
 import { findingText, type SchemaValidator } from "../actions/schemas/schema-finding.ts";
 import { schemaPathOf } from "../actions/schemas/schema-path.ts";
-import { inParallel } from "../base/concurrency.ts";
+import { batches } from "../base/batches.ts";
 import type { Client } from "../client/index.ts";
 
 /** A znode that has a JSON Schema. */
@@ -13,8 +13,8 @@ export interface Configuration {
   readonly problem: string | null;
 }
 
-/** Each of them may hold two megabytes while it waits for its check. */
-const IN_FLIGHT = 16;
+/** The sizes are not known before the read, but a value and its schema may take two megabytes. */
+const BATCH = { count: 16, bytes: Number.POSITIVE_INFINITY, bytesOf: () => 0 };
 
 /**
  * Checks the stored values at those of `paths` that have a schema. It omits what may not be read, which the search
@@ -27,16 +27,24 @@ export async function checkConfigurations(
   signal: AbortSignal,
 ): Promise<Configuration[]> {
   const store = clientStore(client);
-  const check = async (path: string): Promise<Configuration | []> => {
+  const checked: Configuration[] = [];
+  const candidates = [...paths].filter((path) => schemaPathOf(path) !== undefined).sort();
+  for (const batch of batches(candidates, BATCH)) {
     signal.throwIfAborted();
-    const schemaPath = schemaPathOf(path);
-    const [schema = "missing"] = schemaPath === undefined ? [] : await store.read([schemaPath]);
-    if (typeof schema === "string" || schema.length === 0) return [];
-    const [stored = "missing"] = await store.read([path]);
-    if (stored === "unreadable") return [];
-    const value = stored === "missing" || stored.length === 0 ? undefined : stored;
-    const finding = await validate(schema, value);
-    return { path, hasValue: value !== undefined, problem: finding ? findingText(path, finding) : null };
-  };
-  return (await inParallel([...paths].sort(), check, IN_FLIGHT)).flat();
+    const schemas = await store.read(batch.map((path) => schemaPathOf(path)!));
+    const governed = schemas.flatMap((schema, at) =>
+      typeof schema === "string" || schema.length === 0 ? [] : [{ path: batch[at]!, schema }],
+    );
+    const values = governed.length === 0 ? [] : await store.read(governed.map(({ path }) => path));
+    for (const [at, { path, schema }] of governed.entries()) {
+      signal.throwIfAborted();
+      const stored = values[at]!;
+      if (stored === "unreadable") continue;
+      const value = stored === "missing" || stored.length === 0 ? undefined : stored;
+      const finding = await validate(schema, value);
+      const problem = finding ? findingText(path, finding) : null;
+      checked.push({ path, hasValue: value !== undefined, problem });
+    }
+  }
+  return checked;
 }

@@ -11,6 +11,7 @@ import { moveSubtree } from "../../../src/actions/move.ts";
 import { createQuota } from "../../../src/actions/quota.ts";
 import { planAclChange, writeAcls } from "../../../src/actions/set-acl.ts";
 import { walk } from "../../../src/actions/walk/walk.ts";
+import { checkConfigurations } from "../../../src/applications/configurations.ts";
 import { nextTurn } from "../../../src/base/pacing.ts";
 import { pauseTimer, performance } from "../../../src/base/real-time.ts";
 import { NOT_OFFERED, ServerOffer } from "../../../src/client/bulk/server-offer.ts";
@@ -117,7 +118,7 @@ const ACTIONS: Record<string, [number, (zk: Client) => Promise<number>]> = {
     async (zk) => (await importTo(zk, "/u", znodesOf(TREE, { counter: 30 }))).created,
   ],
   "a copy": [28, async (zk) => (await importTo(zk, "/u", [...(await exportAll(zk)).znodes])).created],
-  "a move": [105, async (zk) => (await moveSubtree(zk, "/t", "/u", { signal, dryRun: false })).deleted],
+  "a move": [54, async (zk) => (await moveSubtree(zk, "/t", "/u", { signal, dryRun: false })).deleted],
   "an ACL change": [
     27,
     async (zk) =>
@@ -142,6 +143,15 @@ describe("with 2,221 small znodes,", () => {
       withoutExtensions(zk);
       return 1 + (await deleteFound(zk));
     }));
+});
+
+test("the check of 160 values with schemas takes two requests for every 16", async () => {
+  const values = childrenOf([""], 160);
+  const { zk, run } = await distant(["", ...values.flatMap((path) => [path, `${path}.schema.json`])]);
+  const submit = vi.spyOn(CallDispatcher.prototype, "submit");
+  const paths = values.map((path) => `/t${path}`);
+  expect(await run(checkConfigurations(zk, paths, async () => undefined, signal))).toHaveLength(160);
+  expect(submit.mock.calls).toHaveLength(20);
 });
 
 describe.each([
