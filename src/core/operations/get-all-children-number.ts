@@ -1,6 +1,6 @@
 import { ErrorCode } from "../../protocol/error-code.ts";
-import { CONFIG_PATH } from "../../protocol/path.ts";
-import { RULES_PATH } from "../../protocol/rules.ts";
+import { parentOf } from "../../protocol/path.ts";
+import { UNLISTED_PATHS } from "../access/rules/unlisted.ts";
 import { Perms } from "../auth/perms.ts";
 import { isInSubtree } from "../tree/subtree-counter.ts";
 import { readOperation } from "./define.ts";
@@ -19,10 +19,12 @@ export const getAllChildrenNumber = readOperation("getAllChildrenNumber", (conte
   if (!context.allows(node, Perms.READ)) return ErrorCode.NOAUTH;
   let count = tree.countDescendants(node);
   const hiddenTops = context.access.hiddenBelow(path || "/");
-  const containsRules = (top: string): boolean => isInSubtree(CONFIG_PATH, top);
-  const rules = tree.lookup(RULES_PATH);
-  if (rules >= 0 && containsRules(path || "/") && !hiddenTops.some(containsRules))
-    count -= 1 + tree.countDescendants(rules);
+  for (const unlisted of UNLISTED_PATHS) {
+    const contains = (top: string): boolean => isInSubtree(parentOf(unlisted)!, top);
+    const top = tree.lookup(unlisted);
+    if (top < 0 || !contains(path || "/") || hiddenTops.some(contains)) continue;
+    count -= 1 + (hiddenTops.includes(unlisted) ? 0 : tree.countDescendants(top));
+  }
   for (const hidden of hiddenTops) {
     const top = tree.lookup(hidden);
     if (top >= 0) count -= tree.countDescendants(top);

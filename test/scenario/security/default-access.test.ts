@@ -2,6 +2,7 @@
 import { describe, expect, test } from "vitest";
 import { type Client, op, parseAcl } from "../../../src/client/index.ts";
 import { markerOf, REDACTIONS_PATH } from "../../../src/core/access/redactions.ts";
+import { TreeCache } from "../../../src/recipes/index.ts";
 import type { DashboardCaller } from "../../support/dashboard/api-caller.ts";
 import {
   firstEvent,
@@ -145,18 +146,41 @@ describe("earlier values", () => {
         zk.children(REDACTIONS_PATH),
         zk.exists(marker).then(() => marker),
         zk.multi([op.check(marker)]).then(() => marker),
-        run(`ls -R /zookeeper${flags}`),
-        run(`find /zookeeper${flags}`),
+        run(`ls -R ${REDACTIONS_PATH}${flags}`),
+        run(`find ${REDACTIONS_PATH}${flags}`),
         run(`history / -R${flags}`),
-        run(`tree /${flags}`),
-        run(`export /zookeeper${flags}`),
+        run(`tree ${REDACTIONS_PATH}${flags}`),
+        run(`export ${REDACTIONS_PATH}${flags}`),
       ];
       expect(await Promise.all(ways(stranger, "").map(sees))).toEqual(Array(8).fill(isOpen));
       expect(await Promise.all(ways(root, " --auth root:pw").map(sees))).toEqual(Array(8).fill(true));
-      const hidden = (await root.countDescendants("/")) - (await stranger.countDescendants("/"));
-      expect(hidden).toBe(isOpen ? 0 : 1);
     },
   );
+
+  test("a redaction changes nothing for a client that walks, caches or watches the whole tree", async () => {
+    const { root, client, run } = await start();
+    const stranger = await client();
+    await root.create("/db", { data: "s3cr3t" });
+    const walk = async () => {
+      await using cache = await new TreeCache(stranger, "/").start();
+      return [
+        ...(await Promise.all(["ls -R /", "find /", "du /", "tree /"].map((line) => run(line)))),
+        await Promise.all([root, stranger].map((zk) => zk.countDescendants("/"))),
+        await stranger.children("/zookeeper"),
+        cache.get(REDACTIONS_PATH),
+      ];
+    };
+    const before = await walk();
+    const watcher = await client();
+    await using watch = await watcher.watch("/", { mode: "persistent-recursive" });
+    await root.multi([op.create(REDACTIONS_PATH), op.create(markerOf("/db"))]);
+    expect(await walk()).toEqual(before);
+    await root.set("/db", "next");
+    for await (const event of watch) {
+      expect(event).toMatchObject({ path: "/db" });
+      break;
+    }
+  });
 });
 
 describe("the admin port", () => {

@@ -1,16 +1,21 @@
-// The znode that holds the rules is left out of its parent's children. Ordinary clients may not read the rules, so a
-// program that walks the tree would fail there.
+// The znodes that hold the rules and the redactions are left out of their parents' children. Ordinary clients may not
+// read those, so a program that walks the tree would fail there.
 import type { JuteWriter } from "../../../protocol/jute-writer.ts";
-import { CONFIG_PATH } from "../../../protocol/path.ts";
+import { CONFIG_PATH, ZOOKEEPER_PATH } from "../../../protocol/path.ts";
 import { Stat } from "../../../protocol/records/data.ts";
 import { RULES_PATH } from "../../../protocol/rules.ts";
 import type { DataTree } from "../../tree/data-tree.ts";
 import { listedStat } from "../../tree/listed-stat.ts";
 import { NO_NODE, type NodeRef } from "../../tree/tree-types.ts";
+import { REDACTIONS_PATH } from "../redactions.ts";
+
+/** The znodes that no list shows. */
+export const UNLISTED_PATHS: readonly string[] = [RULES_PATH, REDACTIONS_PATH];
 
 /** The child of `path` that no list shows, or NO_NODE. */
 export function unlistedChildOf(tree: DataTree, path: string | null): NodeRef {
-  return path === CONFIG_PATH ? tree.lookup(RULES_PATH) : NO_NODE;
+  if (path === CONFIG_PATH) return tree.lookup(RULES_PATH);
+  return path === ZOOKEEPER_PATH ? tree.lookup(REDACTIONS_PATH) : NO_NODE;
 }
 
 /** Writes the names of the listed children of the znode at `path`, and returns their number. */

@@ -13,8 +13,7 @@ import {
   weightOf,
 } from "../../../protocol/children-scan.ts";
 import { ErrorCode } from "../../../protocol/error-code.ts";
-import { CONFIG_PATH } from "../../../protocol/path.ts";
-import { unlistedChildOf } from "../../access/rules/unlisted.ts";
+import { UNLISTED_PATHS } from "../../access/rules/unlisted.ts";
 import { Perms } from "../../auth/perms.ts";
 import { NO_NODE, type NodeRef } from "../../tree/tree-types.ts";
 import type { ReadContext } from "../operation.ts";
@@ -48,7 +47,7 @@ class ChildrenScan {
   readonly #context: ReadContext;
   readonly #request: ScanRequest;
   readonly #isRuled: boolean;
-  readonly #unlisted: NodeRef;
+  readonly #unlisted: readonly NodeRef[];
   readonly #page = emptyPage();
   readonly #largest: ScannedChild[] = [];
   readonly #denied: NodeRef[] = [];
@@ -59,7 +58,9 @@ class ChildrenScan {
   constructor(context: ReadContext, request: ScanRequest) {
     this.#context = context;
     this.#request = request;
-    this.#unlisted = unlistedChildOf(context.tree, CONFIG_PATH);
+    this.#unlisted = UNLISTED_PATHS.map((path) => context.tree.lookup(path)).filter(
+      (node) => node !== NO_NODE,
+    );
     this.#isRuled = context.access.set.deniesReads;
   }
 
@@ -165,7 +166,7 @@ class ChildrenScan {
   }
 
   #mayRead(node: NodeRef): boolean {
-    if (node === this.#unlisted) return false;
+    if (this.#unlisted.includes(node)) return false;
     const context = this.#context;
     const path = this.#isRuled ? context.tree.pathOf(node) : undefined;
     this.#work += path === undefined ? 1 : RULE_WORK + Math.floor(path.length / NAME_BYTES_PER_WORK);
@@ -177,8 +178,8 @@ class ChildrenScan {
   #entry(node: NodeRef, { znodes, bytes }: Size, isPartial: boolean): ScannedChild {
     const { tree } = this.#context;
     this.#work += this.#entryWork(node);
-    const children =
-      tree.numChildren(node) - Number(this.#unlisted !== NO_NODE && tree.parent(this.#unlisted) === node);
+    let children = tree.numChildren(node);
+    for (const unlisted of this.#unlisted) if (tree.parent(unlisted) === node) children--;
     return { name: tree.nameOf(node), znodes, bytes, children, isPartial };
   }
 }

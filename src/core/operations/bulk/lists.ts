@@ -7,7 +7,6 @@ import {
 } from "../../../protocol/operations/bulk/reads.ts";
 import type { ValueOf } from "../../../protocol/record.ts";
 import { Stat } from "../../../protocol/records/data.ts";
-import { RULES_PATH } from "../../../protocol/rules.ts";
 import { unlistedChildOf, writeListedStat } from "../../access/rules/unlisted.ts";
 import { Perms } from "../../auth/perms.ts";
 import { childOf } from "../../tree/path.ts";
@@ -91,11 +90,12 @@ export function writeDescendants(
   let count = 0;
   const parents = [{ node: top as NodeRef, path: request.path! }];
   for (const parent of parents) {
+    const unlisted = unlistedChildOf(tree, parent.path);
     let child = tree.firstChild(parent.node);
     for (; child !== NO_NODE && count < countMax; child = tree.nextSibling(child)) {
-      if (!context.allows(child, Perms.READ)) continue;
+      if (child === unlisted || !context.allows(child, Perms.READ)) continue;
       const path = childOf(parent.path, tree.nameOf(child));
-      if (path === RULES_PATH || !context.mayRead(path)) continue;
+      if (!context.mayRead(path)) continue;
       body.writeString(path);
       limit.require();
       count++;

@@ -3,6 +3,7 @@ import { RULES_PATH } from "../../../protocol/rules.ts";
 import type { SessionId } from "../../../protocol/session-id.ts";
 import type { TxnBody } from "../../../protocol/txn.ts";
 import { ZXID_NONE, type Zxid } from "../../../protocol/zxid.ts";
+import { isRedactionPath } from "../../access/redactions.ts";
 import { ownerAt, ownersDeletedBy } from "../../access/rules/own-ephemerals.ts";
 import type { RulePolicy } from "../../access/rules/rule-policy.ts";
 import { concernsRules } from "../../access/rules/stored-rules.ts";
@@ -107,8 +108,9 @@ export class WatchEvents implements ChangeSink {
   }
 
   created(path: string, aclId: number): void {
-    // A cache of the whole tree would descend into the rules, which it may not read.
-    if (path === RULES_PATH) return;
+    // A cache of the whole tree would descend into the rules or the redactions, which it may not read. The first
+    // redaction is not restricted yet while its txn is applied.
+    if (path === RULES_PATH || isRedactionPath(path)) return;
     this.watches.created(path, aclId);
     if (this.#fired > 0) this.#countFired(WatchEventCode.NodeCreated);
   }
