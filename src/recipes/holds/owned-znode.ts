@@ -3,6 +3,7 @@ import {
   type Client,
   type CreateMode,
   type Data,
+  KeeperError,
   type Stat,
   ZooKeeperError,
 } from "../../client/index.ts";
@@ -122,8 +123,15 @@ export async function tryCreateOwned(
       } catch (error) {
         if (isCode(error, "NODEEXISTS"))
           return wasReplyLost ? await readOwned(client, path, id, deadline) : undefined;
-        if (!isConnectionLost(error)) throw error;
-        wasReplyLost = true;
+        if (isConnectionLost(error)) wasReplyLost = true;
+        else if (!wasReplyLost || (error instanceof ZooKeeperError && !(error instanceof KeeperError)))
+          throw error;
+        else {
+          // The repetition can be refused, as after a queue's pause, although the first request was applied.
+          const znode = await readOwnedLatest(client, path, id, deadline);
+          if (znode === undefined) throw error;
+          return znode;
+        }
       }
     }
   } catch (error) {
@@ -144,9 +152,19 @@ async function readOwned(
   return { path, name: nameOf(path), stat: found.stat, isNameReused: true };
 }
 
+/** Syncs first, because the new server may not yet have applied a create that the previous server accepted. */
+async function readOwnedLatest(
+  client: Client,
+  path: string,
+  id: string,
+  deadline: Deadline,
+): Promise<OwnedZnode | undefined> {
+  await retry(() => client.sync(path, deadline.options), deadline);
+  return readOwned(client, path, id, deadline);
+}
+
 /** Cleans up after a claim with an unknown outcome, whose znode would otherwise remain until the session ends. */
 async function abandonClaim(client: Client, path: string, id: string, deadline: Deadline): Promise<void> {
-  await retry(() => client.sync(path, deadline.options), deadline);
-  const znode = await readOwned(client, path, id, deadline);
+  const znode = await readOwnedLatest(client, path, id, deadline);
   if (znode !== undefined) await deleteZnode(client, znode, { isCurrent: true }, deadline);
 }

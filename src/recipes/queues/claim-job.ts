@@ -15,6 +15,7 @@ import { tryCreateOwned } from "../holds/owned-znode.ts";
 import type { Deadline } from "../shared/deadline.ts";
 import { isSessionRenewed, retryOverload } from "../shared/retry.ts";
 import { sendWrite } from "../shared/writes.ts";
+import { ensurePersistent } from "../shared/znode-calls.ts";
 import { hexGuid } from "../shared/znode-path.ts";
 import { recordStart } from "./interruptions.ts";
 import type { JobReads, ReadJob } from "./job-reads.ts";
@@ -85,6 +86,8 @@ export async function claimJob<T>(
     const failed = (error as KeeperError).path;
     if (failed === path && isCode(error, "NONODE")) return undefined;
     if (failed === job.marker) reads.forgetMarker(failed);
+    // The locks of delayed jobs have a parent of their own, which the next search does not create again.
+    else if (failed === lockPath) await ensurePersistent(client, locks, deadline);
     else if (failed !== path) pause.invalidate();
     throw new StaleRead();
   }

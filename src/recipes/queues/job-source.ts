@@ -47,7 +47,7 @@ export interface ClaimedJob<T> extends Admission {
   /** Why the servers have refused to count the attempt, if they have. */
   readonly refusal?: unknown;
   /** Unlocks a job that has waited, and claims it for an attempt before a rival can learn of that. */
-  claimAgain(): Promise<TakenJob<T> | undefined>;
+  claimAgain(leave: () => void): Promise<ClaimedJob<T> | undefined>;
 }
 
 /** What a worker can take. */
@@ -176,8 +176,9 @@ export class JobSource<T> {
       const { read, decoded } = candidate.value;
       const admission = slots.admit(read.stat, "value" in decoded);
       hasEnded = admission.endsBatch === true;
-      return claimAdmitted(context, read, decoded, admission, deadline).catch((error) =>
-        this.#skipIfPrivate(paths.items, name, error, deadline),
+      return claimAdmitted(context, read, decoded, admission, deadline).then(
+        (item) => (item === undefined ? "missed" : { item }),
+        (error) => this.#skipIfPrivate(paths.items, name, error, deadline),
       );
     };
     return {
@@ -250,11 +251,10 @@ async function claimAdmitted<T>(
   decoded: Decoded<T>,
   admission: Admission & Pick<ClaimedJob<T>, "refusal">,
   deadline: Deadline,
-): Promise<Claim<ClaimedJob<T>>> {
-  const claim = (isAttempt: boolean) => claimJob(context, read, decoded, isAttempt, deadline);
+): Promise<ClaimedJob<T> | undefined> {
   let job: TakenJob<T> | undefined;
   try {
-    job = await claim(admission.isAttempt === true);
+    job = await claimJob(context, read, decoded, admission.isAttempt === true, deadline);
   } catch (refusal) {
     // A job that cannot be written waits with its lock, so that it does not hold up the others.
     const isOwn =
@@ -264,10 +264,16 @@ async function claimAdmitted<T>(
   } finally {
     if (job === undefined) admission.leave?.();
   }
-  if (job === undefined) return "missed";
-  const claimAgain = async (): Promise<TakenJob<T> | undefined> => {
-    await deadline.until(job.release());
-    return claim(true).catch((error) => (error instanceof StaleRead ? undefined : Promise.reject(error)));
+  if (job === undefined) return undefined;
+  const claimAgain = async (leave: () => void): Promise<ClaimedJob<T> | undefined> => {
+    try {
+      await deadline.until(job.release());
+      return await claimAdmitted(context, read, decoded, { leave, isAttempt: true }, deadline);
+    } catch (error) {
+      leave();
+      if (error instanceof StaleRead) return undefined;
+      throw error;
+    }
   };
-  return { item: { ...admission, job, claimAgain } };
+  return { ...admission, job, claimAgain };
 }

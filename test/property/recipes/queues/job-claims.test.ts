@@ -74,6 +74,48 @@ describe.each([
     expect(started).toEqual([1, 2, 0]);
   });
 
+  scenario("a job that must run alone, but may not be written, holds up no other", async (a, b) => {
+    prepare(a.zk);
+    const [id] = await fill(b, numbers(3));
+    await b.zk.set(`${P}/entries/${id}`, "0");
+    await b.zk.setAcl(`${P}/entries/${id}`, parseAcl("world:anyone:ra"));
+    const started: unknown[] = [];
+    open(a).work((job) => started.push(job), { attemptsMax: 1, backoff: { initialMs: 1 } });
+    await b.sleep(500);
+    expect([started, a.reports.length]).toEqual([[1, 2], 1]);
+    await b.zk.setAcl(`${P}/entries/${id}`, parseAcl("world:anyone:cdrwa"));
+    await open(b).drained();
+    expect(started).toEqual([1, 2, 0]);
+  });
+
+  scenario("a worker runs the delayed jobs of a queue that was created again", async (a, b) => {
+    prepare(a.zk);
+    const started: unknown[] = [];
+    open(a).work((job) => started.push(job));
+    await open(b).put("old", { delayMs: 100 });
+    await open(b).drained();
+    await b.zk.deleteAll(`${P}/delayed`);
+    const requests = a.route.requests;
+    await open(b).put("new", { delayMs: 100 });
+    await b.sleep(2000);
+    expect(a.route.requests - requests).toBeLessThan(30);
+    expect(started).toEqual(["old", "new"]);
+  });
+
+  scenario("a claim whose reply is lost costs no attempt if the queue is paused meanwhile", async (a, b) => {
+    prepare(a.zk);
+    await open(b).put(1);
+    faultAt(a, UPDATE, "loseReply", 1000);
+    const attempts: number[] = [];
+    open(a).work((_, { attempt }) => attempts.push(attempt));
+    await b.sleep(500);
+    await open(b).pause();
+    await b.sleep(5000);
+    await open(b).resume();
+    await open(b).drained();
+    expect(attempts).toEqual([1]);
+  });
+
   scenario("an idle worker does not count as busy, and gives up a job that it rejects", async (a, b) => {
     prepare(a.zk);
     await fill(b, [1, "text"]);
