@@ -93,6 +93,15 @@ export async function claimJob<T>(
   }
 }
 
+/**
+ * Reserves the room for a pause, behind the claim of this job. The txn needs the job's lock, so it never takes the last
+ * room for one.
+ */
+export function padBehind(context: ClaimContext, job: ReadJob): void {
+  const isLocked = op.check(childOf(context.locks, nameOf(job.path)));
+  context.pause.pad((write) => sendGuarded(context, job, [isLocked, write], { retry: false }));
+}
+
 /** Sends operations that end with a `set`, unless another job has this one's name. Resolves with that write's Stat. */
 async function sendGuarded(
   { client, reads }: ClaimContext,

@@ -11,7 +11,7 @@ export interface FullQuota {
 }
 
 /** The data of a job's lock. */
-const LOCK_BYTES = 32;
+export const LOCK_BYTES = 32;
 
 /**
  * Resolves with the quota that covers each of these paths, if it is full. A quota that the client cannot read, as below

@@ -16,7 +16,7 @@ import type { ErrorSink } from "../shared/report.ts";
 import { ValueFormat, type ValueOptions } from "../shared/value-format.ts";
 import { Wakeup } from "../shared/wakeup.ts";
 import { childrenIfExists, readZnode } from "../shared/znode-calls.ts";
-import { type ClaimContext, claimJob, StaleRead } from "./claim-job.ts";
+import { type ClaimContext, claimJob, padBehind, StaleRead } from "./claim-job.ts";
 import { InvalidItems } from "./item-values.ts";
 import { JobIndex } from "./job-index.ts";
 import { JobReads, type ReadJob } from "./job-reads.ts";
@@ -168,6 +168,7 @@ export class JobSource<T> {
     const context = { client: this.#client, locks: paths.locks, reads: this.#reads, pause, hold: this.#hold };
     let candidates = new Map<string, PromiseSettledResult<Candidate<T>>>();
     let hasEnded = false;
+    let first: ReadJob | undefined;
     const claim = async (name: string): Promise<Claim<ClaimedJob<T>>> => {
       const candidate = candidates.get(name)!;
       if (candidate.status === "rejected") throw candidate.reason;
@@ -176,6 +177,7 @@ export class JobSource<T> {
       const { read, decoded } = candidate.value;
       const admission = slots.admit(read.stat, "value" in decoded);
       hasEnded = admission.endsBatch === true;
+      first ??= read;
       return claimAdmitted(context, read, decoded, admission, deadline).then(
         (item) => (item === undefined ? "missed" : { item }),
         (error) => this.#skipIfPrivate(paths.items, name, error, deadline),
@@ -196,8 +198,10 @@ export class JobSource<T> {
         if (failed >= 0) results.fill(results[failed]!, failed);
         candidates = new Map(names.map((name, at) => [name, results[at]!]));
         hasEnded = false;
+        first = undefined;
       },
       claim,
+      onSent: () => first && padBehind(context, first),
     };
   }
 

@@ -2,7 +2,7 @@
  * The znodes of a worker queue:
  *
  * - `entries/<name>` and `taken/<name>`: a job and its lock, as in kazoo's LockingQueue.
- * - `taken`: its data is the queue's pause, if it has one.
+ * - `taken`: its data is the queue's pause, or blanks that keep room for one.
  * - `delayed/`: a locking queue of the jobs that were added with a delay.
  * - `dead/<id>`: the data of a dead letter, with its {@link StoredFailure} in the child `failure`.
  * - `keys/<hash>.key`: the {@link KeyRecord} of a job that was added with a key.

@@ -115,7 +115,7 @@ test("a queue is paused after a sign-in, shows by whom, and is resumed", async (
   await checkPage("paused-again", visitor);
   await visitor.answer("Resume");
   await visitor.page.getByRole("button", { name: "Pause" }).waitFor();
-  expect(await pause()).toBe("");
+  expect((await pause()).trim()).toBe("");
 });
 
 test("Pause is on a phone's first screen, and follows the banner without the tables", async () => {

@@ -7,6 +7,8 @@ import type { Job } from "../../../../src/recipes/index.ts";
 import { faultAt, offline, type Process, scenario, UPDATE } from "../../../support/recipes/scenario.ts";
 
 const P = "/jobs";
+/** With this in `taken`, a worker's first multi is a claim. */
+const PADDING = " ".repeat(31);
 const open = ({ recipes, zk }: Process) => new recipes.WorkerQueue<unknown>(zk, P);
 const numbers = (length: number, from = 0) => Array.from({ length }, (_, at) => from + at);
 const fill = (b: Process, jobs: readonly unknown[]) => Promise.all(jobs.map((job) => open(b).put(job)));
@@ -105,6 +107,7 @@ describe.each([
   scenario("a claim whose reply is lost costs no attempt if the queue is paused meanwhile", async (a, b) => {
     prepare(a.zk);
     await open(b).put(1);
+    await b.zk.create(`${P}/taken`, { data: PADDING });
     faultAt(a, UPDATE, "loseReply", 1000);
     const attempts: number[] = [];
     open(a).work((_, { attempt }) => attempts.push(attempt));
@@ -203,6 +206,7 @@ scenario("workers that compete also lock each job in the txn that counts its att
 
 scenario("a claim whose reply is lost costs no attempt", async (a, b) => {
   await open(b).put(1);
+  await b.zk.create(`${P}/taken`, { data: PADDING });
   faultAt(a, UPDATE, "loseReply", 200);
   const attempts: number[] = [];
   open(a).work((_, { attempt }) => attempts.push(attempt));
@@ -212,6 +216,7 @@ scenario("a claim whose reply is lost costs no attempt", async (a, b) => {
 
 scenario("a worker that stops during a claim runs the attempt that it has counted", async (a, b) => {
   await open(b).put(1);
+  await b.zk.create(`${P}/taken`, { data: PADDING });
   faultAt(a, UPDATE, "stall", 200);
   const attempts: number[] = [];
   const worker = open(a).work((_, { attempt }) => attempts.push(attempt));

@@ -1,6 +1,7 @@
 import { expect, it } from "vitest";
 import { z } from "zod";
 import { parseAcl } from "../../../../src/client/index.ts";
+import { MULTI_IF_UNCHANGED } from "../../../../src/protocol/children-scan.ts";
 import { OpCode } from "../../../../src/protocol/opcode.ts";
 import { runScript } from "../../../support/recipes/actor.ts";
 import { TappedServer } from "../../../support/recipes/contract/tapped-server.ts";
@@ -14,6 +15,7 @@ import {
 } from "../../../support/recipes/scenario.ts";
 
 const P = "/jobs";
+const PADDING = " ".repeat(31);
 const open = ({ recipes, zk }: Process) => new recipes.WorkerQueue<unknown>(zk, P);
 
 scenario(
@@ -54,6 +56,7 @@ for (const delayMs of [0, 1])
     `a worker that has not heard of a pause cannot start a locked job (delay ${delayMs})`,
     async (a, b) => {
       await open(b).put(1, { delayMs });
+      await b.zk.create(`${P}/taken`, { data: PADDING });
       const attempts: number[] = [];
       faultAt(a, [OpCode.multi], "stall", 1000);
       open(a).work((_, { attempt }) => attempts.push(attempt));
@@ -123,6 +126,88 @@ it("a byte quota that lets jobs start refuses neither a pause nor its end", asyn
   };
   await runScript(server.clock, 60_000, script());
 });
+
+for (const comparesCzxids of [true, false]) {
+  const prepare = ({ zk }: Process): void => {
+    if (!comparesCzxids) zk[MULTI_IF_UNCHANGED] = async () => undefined;
+  };
+  const suffix = comparesCzxids ? "" : ", also on a server that compares no czxids";
+
+  it(`a pause needs no free byte once a job has started with room for one${suffix}`, async () => {
+    const server = new TappedServer(1, { enforcesQuota: true });
+    const [a, b] = [server.connect("a"), server.connect("b")];
+    const limits = `/zookeeper/quota${P}/zookeeper_limits`;
+    const limitOf = (bytes: number) => `count=-1,bytes=-1=;byteHardLimit=${bytes}`;
+    const script = async () => {
+      prepare(a);
+      for (let job = 0; job < 9; job++) await open(b).put(job);
+      // The room for one lock must not be used for anything else, or no job could start.
+      await b.zk.createAll(limits, { data: limitOf(9 + 32) });
+      await b.zk.create(`/zookeeper/quota${P}/zookeeper_stats`, { data: "count=0,bytes=0" });
+      let started = 0;
+      open(a).work(() => ++started && a.sleep(1000));
+      await b.sleep(2500);
+      expect([started, a.reports]).toEqual([3, []]);
+      await b.zk.set(limits, limitOf(1000));
+      await b.sleep(2000);
+      await b.zk.set(limits, limitOf(1));
+      for (const _ of [1, 2]) {
+        await open(b).pause();
+        expect((await b.zk.getJson(`${P}/taken`)).value).toEqual({ pausedBy: "?", pausedAtMs: 0 });
+        await open(b).resume();
+      }
+      await b.zk.set(limits, limitOf(1000));
+      await open(b).pause({ identifier: "Ann" });
+      await open(b).resume();
+      await b.zk.set(limits, limitOf(1));
+      await open(b).pause();
+    };
+    await runScript(server.clock, 60_000, script());
+  });
+
+  for (const isRestored of [false, true])
+    scenario(
+      `a stalled write of the padding ends no pause${isRestored ? " of a restored queue" : ""}${suffix}`,
+      async (a, b) => {
+        prepare(a);
+        const id = await open(b).put(1);
+        await b.zk.create(`${P}/taken`);
+        a.route.onRequest = (frame) => {
+          if (frame.includes(PADDING)) a.route.stalledUntilMs = a.nowMs + 2000;
+          return undefined;
+        };
+        open(a).work(() => {});
+        await b.sleep(500);
+        expect(a.route.stalledUntilMs).toBeGreaterThan(0);
+        if (isRestored) {
+          await b.zk.deleteAll(P);
+          await b.zk.createAll(`${P}/entries/${id}`, { data: "1" });
+          await b.zk.create(`${P}/taken`, { data: '{"pausedBy":"Ann","pausedAtMs":1}' });
+          await b.zk.create(`${P}/taken/${id}`);
+        } else await open(b).pause({ identifier: "Ann" });
+        await b.sleep(10_000);
+        expect((await b.zk.getText(`${P}/taken`)).value).toContain("Ann");
+      },
+    );
+}
+
+scenario("the first worker creates a queue with the padding", async (a, b) => {
+  open(a).work(() => {});
+  await b.sleep(100);
+  expect(await b.zk.getText(`${P}/taken`)).toMatchObject({ value: PADDING, stat: { version: 0 } });
+});
+
+for (const acl of ["cdrwa", "cdra"])
+  scenario(`a worker with the permissions ${acl} tries once to write the padding`, async (a, b) => {
+    for (let job = 0; job < 20; job++) await open(b).put(job);
+    await b.zk.create(`${P}/taken`, { acl: parseAcl(`world:anyone:${acl}`) });
+    let writes = 0;
+    a.route.onRequest = (frame) => void (writes += Number(frame.includes(PADDING)));
+    open(a).work(() => a.sleep(500), { concurrency: 2 });
+    await open(b).drained();
+    const { value } = await b.zk.getText(`${P}/taken`);
+    expect([writes, value, a.reports]).toEqual([1, acl.includes("w") ? PADDING : "", []]);
+  });
 
 it("a pause needs no free znode, unless no worker has ever run", async () => {
   const server = new TappedServer(1, { enforcesQuota: true });

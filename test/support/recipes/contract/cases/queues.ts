@@ -83,7 +83,8 @@ const replacing = (isCancelled: boolean): CallCase => ({
   sharesEffect: true,
 });
 async function isPaused({ zk }: Actor): Promise<boolean> {
-  return ((await zk.exists(`${PATH}/taken`))?.dataLength ?? 0) > 0;
+  const path = `${PATH}/taken`;
+  return (await zk.exists(path)) !== null && (await zk.getText(path)).value.trim() !== "";
 }
 
 export const CASES: CallCases = {
