@@ -1,9 +1,8 @@
 import { ageText } from "../base/age-text.ts";
 import { wallMs } from "../base/real-time.ts";
-import type { FullQuota } from "../recipes/queues/full-quotas.ts";
 import { QUEUE_ZNODES } from "../recipes/queues/worker-layout.ts";
 import type { Recognised } from "./recogniser.ts";
-import type { Source, Znode } from "./source.ts";
+import type { CoveringQuota, Source, Znode } from "./source.ts";
 import type { QueueApplication } from "./types.ts";
 
 /** Several times the longest pause of a worker that has lost a race for a job. */
@@ -15,7 +14,7 @@ export interface Backlog {
   readonly sinceMs: number | null;
   readonly limitMs: number;
   /** A full quota that covers the locks. Then no job has to wait for `limitMs` first. */
-  readonly lockQuota: FullQuota | undefined;
+  readonly lockQuota: CoveringQuota | undefined;
   /** The parents of its items and of their locks, as they were before the jobs were read. */
   readonly items: readonly Znode[];
   readonly locks: readonly Znode[];
@@ -28,8 +27,8 @@ export function removalsOf({ name, version, cversion, children }: Znode): number
 
 /**
  * Warns of a queue whose jobs wait while none is taken. A busy worker has no job between two claims, and a Stat does not
- * tell when a child was last deleted, so the queue must also stand still until a second reading. That also shows
- * whether a full quota stops it, which depends on a setting of the servers.
+ * tell when a child was last deleted, so the queue must also stand still until a second reading. A full quota is
+ * given as the cause only if the server says that it enforces quotas.
  */
 export function stallCheck(
   source: Source,
@@ -50,7 +49,7 @@ export function stallCheck(
         ...locks.map((parent) => isUnchanged(parent, ({ cversion }) => cversion)),
       ]);
       if (unchanged.includes(false)) return queue;
-      if (lockQuota !== undefined) {
+      if (lockQuota?.isEnforced) {
         const message = `${lockQuota.text}, so no job can start until it is raised`;
         const warnings = queue.warnings.filter((text) => text !== lockQuota.text);
         return { ...queue, problems: [{ code: "full-quota", message }, ...queue.problems], warnings };

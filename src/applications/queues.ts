@@ -4,8 +4,8 @@ import { ageText } from "../base/age-text.ts";
 import { bufferOf } from "../base/decode-text.ts";
 import { wallMs } from "../base/real-time.ts";
 import { textStart } from "../base/shortened.ts";
+import { scannedStat } from "../protocol/children-scan.ts";
 import { childOf, pathAndAncestors } from "../protocol/path.ts";
-import type { FullQuota } from "../recipes/queues/full-quotas.ts";
 import { attemptStateOf } from "../recipes/queues/interruptions.ts";
 import {
   curatorPriorityQueue,
@@ -18,7 +18,14 @@ import { DEAD_LETTER_ID, DELAYED_NAME, QUEUE_ZNODES } from "../recipes/queues/wo
 import { APPLICATION_LIMITS } from "./limits.ts";
 import { removalsOf, stallCheck } from "./queue-stalls.ts";
 import { hasAny, type Recognised, type Recogniser } from "./recogniser.ts";
-import { type ItemParent, type Place, previewable, type Source, type Znode } from "./source.ts";
+import {
+  type CoveringQuota,
+  type ItemParent,
+  type Place,
+  previewable,
+  type Source,
+  type Znode,
+} from "./source.ts";
 import { thresholdMs } from "./thresholds.ts";
 import type { Application, QueueApplication, QueuedJob, QueuePause } from "./types.ts";
 import { amount, pauseText } from "./wording.ts";
@@ -49,15 +56,19 @@ interface LaneContent {
   readonly notDue: number;
   /** Whether it has entries, but none with the name of a job. */
   readonly isForeign: boolean;
+  /** The zxid that has created its newest lock, or 0. */
+  readonly takenZxid: number;
 }
 
 /** What only a worker queue has. */
 interface WorkerState {
   readonly deadLetters: number;
   readonly paused: QueuePause | null;
+  /** Whether a job has been taken since the pause, as by a `LockingQueue`. */
+  readonly isPauseIgnored: boolean;
   /** The full quotas that cover its znodes, and the one among them that keeps workers from locking a job. */
-  readonly quotas: readonly FullQuota[];
-  readonly lockQuota: FullQuota | undefined;
+  readonly quotas: readonly CoveringQuota[];
+  readonly lockQuota: CoveringQuota | undefined;
 }
 
 interface AgeLimits {
@@ -140,14 +151,18 @@ export const lockingQueue: Recogniser = async (source, place, thresholds) => {
   if (isEmpty && !hasQueueLayout(place, ownLanes)) return undefined;
   const own = PARTS.filter((name) => !isOtherQueue || name !== QUEUE_ZNODES.delayed);
   const locks = parts.get(QUEUE_ZNODES.locks);
-  const paused = (locks?.bytes ? pauseOf(await source.stored(locks)) : undefined) ?? null;
+  const stored = locks?.bytes ? await source.stored(locks) : undefined;
+  const paused = pauseOf(stored) ?? null;
+  const isPauseIgnored =
+    paused !== null && contents.some(({ takenZxid }) => takenZxid > scannedStat(stored!.stat).mzxid);
   const { path } = place.znode;
   const limits = {
     waitingMs: thresholdMs(thresholds, "waiting", path),
     takenMs: thresholdMs(thresholds, "taken", path),
   };
   const quotas = await readQuotas(source, path, lanes, contents);
-  return { ...describe(source, path, lanes, contents, { deadLetters, paused, ...quotas }, limits), own };
+  const worker = { deadLetters, paused, isPauseIgnored, ...quotas };
+  return { ...describe(source, path, lanes, contents, worker, limits), own };
 };
 
 async function readQuotas(
@@ -157,16 +172,21 @@ async function readQuotas(
   contents: readonly LaneContent[],
 ): Promise<Pick<WorkerState, "quotas" | "lockQuota">> {
   const { items, locks, delayed, dead, keys } = QUEUE_ZNODES;
-  const filled = lanes.flatMap(({ isDelayed }, at) =>
-    contents[at]!.total === 0 ? [] : isDelayed ? childOf(path, delayed) : path,
-  );
+  const filled = lanes.flatMap(({ isDelayed }, at) => {
+    const { total, jobs } = contents[at]!;
+    const jobBytes = jobs.reduce((most, { znode }) => Math.max(most, znode.bytes), 0);
+    return total === 0 ? [] : { lane: isDelayed ? childOf(path, delayed) : path, jobBytes };
+  });
   if (filled.length === 0) return { quotas: [], lockQuota: undefined };
-  const full = await source.fullQuotas([
-    ...[locks, items].flatMap((name) => filled.map((lane) => childOf(lane, name))),
-    ...[dead, keys].map((name) => childOf(path, name)),
-  ]);
+  const stores = new Map(filled.map(({ lane, jobBytes }) => [childOf(lane, items), jobBytes]));
+  stores.set(childOf(path, dead), Math.max(...stores.values()));
+  const full = await source.fullQuotas(
+    [...filled.map(({ lane }) => childOf(lane, locks)), ...stores.keys(), childOf(path, keys)],
+    stores,
+  );
+  const found = full.filter((quota) => quota !== undefined);
   return {
-    quotas: [...new Map(full.flatMap((quota) => (quota ? [[quota.path, quota]] : []))).values()],
+    quotas: found.filter((quota) => quota === found.find((other) => other.path === quota.path)),
     lockQuota: full.slice(0, filled.length).find((quota) => quota !== undefined),
   };
 }
@@ -228,7 +248,8 @@ async function readLane(source: Source, lane: Lane, unlockedMax: number): Promis
   const lockNames = new Set(await source.names(lane.locks));
   // The age of a delayed job says nothing about its due time, so all their names are needed.
   const listed = await source.names(lane.items, lane.isDelayed ? undefined : lockNames.size + unlockedMax);
-  if (listed === undefined) return { jobs: [], total: lane.items!.children, notDue: 0, isForeign: false };
+  if (listed === undefined)
+    return { jobs: [], total: lane.items!.children, notDue: 0, isForeign: false, takenZxid: 0 };
   const matches = (name: string): boolean => (lane.isDelayed ? DELAYED_NAME.test(name) : isItem(name));
   const orderOf = lane.isDelayed ? dueTimeOf : sequenceOf;
   const unlocked = listed
@@ -261,6 +282,7 @@ async function readLane(source: Source, lane: Lane, unlockedMax: number): Promis
     total: countOf(lane.items, listed, matches) - (names.length - jobs.length),
     notDue: lane.isDelayed ? unlocked.filter(({ order }) => order > nowMs).length : 0,
     isForeign: listed.length > 0 && !listed.some(matches),
+    takenZxid: [...locks.values()].reduce((newest, { czxid }) => Math.max(newest, czxid), 0),
   };
 }
 
@@ -282,8 +304,13 @@ function describe(
   const oldestTakenSinceMs = earliest(taken.flatMap(({ lockedAtMs }) => lockedAtMs ?? []));
   const dueSince = (some: typeof jobs): number | null =>
     earliest(some.map((job) => job.dueMs ?? job.addedAtMs));
-  const warnings = quotas.map(({ text }) => text);
-  if (paused !== null) warnings.unshift(`Paused ${pauseText(paused, wallMs())}`);
+  const warnings = quotas.map(({ text, isEnforced }) =>
+    isEnforced ? text : `${text}, which matters only if the servers enforce quotas`,
+  );
+  const ignored = worker?.isPauseIgnored
+    ? ", but a consumer has taken a job since. Only a WorkerQueue obeys a pause"
+    : "";
+  if (paused !== null) warnings.unshift(`Paused ${pauseText(paused, wallMs())}${ignored}`);
   if (oldestTakenSinceMs !== null && wallMs() - oldestTakenSinceMs >= takenMs)
     warnings.push(`A job has not finished after ${ageText(wallMs() - oldestTakenSinceMs)}`);
   const aheadMs =

@@ -1,3 +1,4 @@
+import { isQuotaEnforced } from "../actions/quota.ts";
 import { absence } from "../actions/walk/paced-walk.ts";
 import { TreeScan } from "../actions/walk/tree-scan.ts";
 import { batches } from "../base/batches.ts";
@@ -34,6 +35,11 @@ export interface ItemParent {
   readonly names: readonly string[];
   /** Whether they are ephemeral, as below the `lockPath` of a Curator queue. */
   readonly areLocks: boolean;
+}
+
+export interface CoveringQuota extends FullQuota {
+  /** Undefined if the server does not tell, as Apache's do not. */
+  readonly isEnforced: true | undefined;
 }
 
 /** What all scopes of one reading share. */
@@ -234,11 +240,23 @@ export class Source {
     return absence(result!.error) === "NOAUTH" ? this.#noteDenied(path) : undefined;
   }
 
-  /** The quota that covers each of these paths, if it is full. One that may not be read is no gap of the search. */
-  fullQuotas(paths: readonly string[]): Promise<(FullQuota | undefined)[]> {
+  /**
+   * The quota that covers each of these paths, if it is full and may be enforced. One that may not be read is no gap of
+   * the search.
+   */
+  async fullQuotas(
+    paths: readonly string[],
+    jobBytes: ReadonlyMap<string, number>,
+  ): Promise<(CoveringQuota | undefined)[]> {
     const { client, signal } = this.#reading;
     this.#reading.cost++;
-    return fullQuotas(client, paths, { signal });
+    const quotas = await fullQuotas(client, paths, { signal }, jobBytes);
+    const first = quotas.find((quota) => quota !== undefined);
+    // It is a setting of the server, so one quota tells for all.
+    const isEnforced = first && (await isQuotaEnforced(client, first.path));
+    return quotas.map((quota) =>
+      quota === undefined || isEnforced === false ? undefined : { ...quota, isEnforced },
+    );
   }
 
   #noteDenied(path: string): undefined {

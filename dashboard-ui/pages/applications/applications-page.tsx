@@ -31,6 +31,8 @@ export function ApplicationsPage() {
 function Applications({ path }: { path: string }) {
   const polled = useSearch(path, PAUSE_MIN_MS);
   const { value, failure } = polled;
+  // The last result stays during an outage, but not once its znodes are gone or hidden.
+  const isVoid = failure !== undefined && ["NONODE", ...FORBIDDEN].includes(failure.code);
   const own = value?.applications.filter((each) => each.path === path) ?? [];
   const below = useMemo(() => value?.applications.filter((each) => each.path !== path) ?? [], [value]);
   const queue = own.find((each) => each.kind === "queue");
@@ -45,7 +47,7 @@ function Applications({ path }: { path: string }) {
         <a href={hrefOf("applications")}>All applications</a>
       </>
     );
-  if (failure && (value === undefined || FORBIDDEN.includes(failure.code)))
+  if (failure && (value === undefined || isVoid))
     return (
       <Page title="Applications" note={note} actions={<SearchBelow />}>
         <div class="card">
@@ -74,7 +76,7 @@ function Applications({ path }: { path: string }) {
         </section>
       )}
       {own.map((application) => (
-        <Findings key={application.kind} application={application} />
+        <Findings key={application.kind} application={application} timeMs={value!.timeMs} />
       ))}
       {queue?.isPausable && <JobsCard queue={path} />}
       {own.length > 0 && <ApplicationCards path={path} isExpected />}
@@ -85,11 +87,11 @@ function Applications({ path }: { path: string }) {
   );
 }
 
-function Findings({ application }: { application: Application }) {
+function Findings({ application, timeMs }: { application: Application; timeMs: number }) {
   const state = stateOf(application);
   if (state === "OK") return null;
   // A queue's own table comes after its dead letters.
-  const activity = application.kind === "queue" ? [activityOf(application, Date.now())] : [];
+  const activity = application.kind === "queue" ? [activityOf(application, timeMs)] : [];
   return (
     <Notice tone={state === "Problem" ? "bad" : "warn"}>
       {[...findingsOf(application), ...activity].join(". ")}

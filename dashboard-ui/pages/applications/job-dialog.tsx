@@ -6,7 +6,7 @@ import { Facts } from "../../components/layout.tsx";
 import { Text } from "../../components/links.tsx";
 import { call } from "../../state/api.ts";
 import { isSigningIn, mayWrite } from "../../state/visitor.ts";
-import { visibleStart } from "../../values/visible.ts";
+import { Lines } from "./lines.tsx";
 
 /** With a key it reschedules the job, and otherwise it cancels it. */
 export interface JobRequest {
@@ -54,9 +54,7 @@ export function JobDialog({ request, onDone }: { request: JobRequest; onDone(tex
       onSubmit={submit}
       onClose={closeJobChange}
     >
-      <Facts
-        facts={{ Id: <Text>{job.id}</Text>, Data: job.data ? <Text>{visibleStart(job.data)}</Text> : null }}
-      />
+      <Facts facts={{ Id: <Text>{job.id}</Text>, Data: job.data ? <Lines>{job.data}</Lines> : null }} />
       {key !== undefined && <Field label="Delay from now" placeholder="0, 30s, 5m or 2h" text={delay} />}
       <p>
         {key === undefined

@@ -10,7 +10,7 @@ import { Loading, Notice } from "../../components/states.tsx";
 import { CallError, call, failureOf, isUnanswered } from "../../state/api.ts";
 import { isSigningIn, mayWrite } from "../../state/visitor.ts";
 import { count, plural } from "../../values/format.ts";
-import { visibleStart } from "../../values/visible.ts";
+import { Lines } from "./lines.tsx";
 
 export interface RepairRequest {
   readonly queue: string;
@@ -95,8 +95,8 @@ export function RepairDialog({ request, onDone }: { request: RepairRequest; onDo
         <Facts
           facts={{
             Id: <Text>{letter.id}</Text>,
-            Data: letter.data ? <Text>{visibleStart(letter.data)}</Text> : null,
-            Error: <Text>{visibleStart(letter.error)}</Text>,
+            Data: letter.data ? <Lines>{letter.data}</Lines> : null,
+            Error: <Lines>{letter.error}</Lines>,
           }}
         />
       )}

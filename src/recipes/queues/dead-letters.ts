@@ -9,7 +9,7 @@ import {
 } from "../../client/index.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import { ignoreCode, isCode } from "../../protocol/is-code.ts";
-import { childOf, nameOf } from "../../protocol/path.ts";
+import { childOf, nameOf, parentOf } from "../../protocol/path.ts";
 import { ZXID_NONE } from "../../protocol/zxid.ts";
 import type { Deadline } from "../shared/deadline.ts";
 import { failureText } from "../shared/failure-text.ts";
@@ -113,6 +113,7 @@ export class DeadLetters<T> {
           await sendWrite(this.#client, deadline, (call) => this.#client.multi(operations, call));
           return true;
         } catch (error) {
+          if (isCode(error, "QUOTAEXCEEDED")) throw withParentNamed(error as KeeperError);
           if (!isCode(error, "NONODE")) throw error;
           if ((error as KeeperError).index! < deletions.length) return mayBeApplied;
           await ensurePersistent(this.#client, this.#entries.path, deadline);
@@ -185,6 +186,11 @@ export async function copyableAcl(
     zxid: ZXID_NONE,
     hint,
   });
+}
+
+/** The znode that a quota has refused does not exist, and a sequential one does not even have its whole name. */
+function withParentNamed({ code, codeNumber, path, op, zxid }: KeeperError): KeeperError {
+  return new KeeperError({ code, codeNumber, path: parentOf(path!), op, zxid });
 }
 
 /** A dead letter has its failure as a child, which those who may write the job must be able to create and delete. */

@@ -3,7 +3,7 @@ import { pathAndAncestors, QUOTA_PATH } from "../../protocol/path.ts";
 import { parseQuota } from "../../protocol/quota-text.ts";
 import type { Deadline } from "../shared/deadline.ts";
 
-/** A hard quota that has no room for another lock. */
+/** A hard quota that has no room for another lock or job. */
 export interface FullQuota {
   readonly path: string;
   /** Such as "the hard quota of /team is used up (30 of 30 znodes)". */
@@ -16,11 +16,13 @@ export const LOCK_BYTES = 32;
 /**
  * Resolves with the quota that covers each of these paths, if it is full. A quota that the client cannot read, as below
  * a chroot, counts as none.
+ * @param jobBytes the size of the largest job below those paths that store jobs
  */
 export async function fullQuotas(
   client: Client,
   paths: readonly string[],
   options: CallOptions,
+  jobBytes?: ReadonlyMap<string, number>,
 ): Promise<(FullQuota | undefined)[]> {
   const read = async (name: string, of: readonly string[]) => {
     const stored = await client.getMany(
@@ -37,9 +39,12 @@ export async function fullQuotas(
     const path = pathAndAncestors(covered).find((each) => limits.has(each)) ?? "";
     const [limit, usage] = [limits.get(path), usages.get(path)];
     if (limit === undefined || usage === undefined) return undefined;
+    const job = jobBytes?.get(covered) ?? 0;
+    const bytes = { used: usage.bytes, max: limit.byteHardLimit };
     const measures = [
       { unit: "znodes", used: usage.count, needed: 1, max: limit.countHardLimit },
-      { unit: "bytes", used: usage.bytes, needed: LOCK_BYTES, max: limit.byteHardLimit },
+      { unit: "bytes", ...bytes, needed: LOCK_BYTES },
+      { unit: `bytes, and a job takes up to ${job}`, ...bytes, needed: job },
     ];
     const full = measures.find(({ used, needed, max }) => max >= 0 && used + needed > max);
     return (

@@ -4,7 +4,7 @@ import type { Browser } from "playwright-core";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { type Client, parseAcl } from "../../../src/client/index.ts";
 import { PATHS_MAX } from "../../../src/dashboard/shared/api.ts";
-import { PartitionWorker, WorkerQueue } from "../../../src/recipes/index.ts";
+import { LockingQueue, PartitionWorker, WorkerQueue } from "../../../src/recipes/index.ts";
 import { addDeadLetters, failJobs, QUIET, startBrokenShop } from "../../support/applications.ts";
 import { launchChromium, NARROW, Tab, TIMEOUT_MS, WIDE } from "../../support/dashboard/browser.ts";
 import { DashboardFixture } from "../../support/dashboard/dashboard-fixture.ts";
@@ -16,7 +16,7 @@ let browser: Browser;
 let tab: Tab;
 
 beforeAll(async () => {
-  fixture = await DashboardFixture.start("menagerie");
+  fixture = await DashboardFixture.start("menagerie", { config: { enforceQuota: true } });
   zk = await fixture.client({ name: "shop-1" });
   await startBrokenShop(zk, "/shop");
   await addDeadLetters(zk, "/shop/orders", 50);
@@ -201,6 +201,40 @@ test("dead letters come newest first, and discarding all spares a later one", as
   await tab.see("Discarded 53 dead letters.");
   await tab.see("a later failure");
   expect((await zk.children("/shop/orders/dead")).children).toHaveLength(1);
+});
+
+test("a repair keeps the lines of an error, and names the znode whose quota refuses it", async () => {
+  const error = "TypeError: no customer\n    at send (mail.js:7)";
+  await addDeadLetters(zk, "/traces", 1, error);
+  await zk.ensurePath("/traces/entries");
+  await zk.createAll("/zookeeper/quota/traces/entries/zookeeper_limits", {
+    data: "count=-1,bytes=-1=;countHardLimit=1",
+  });
+  await zk.create("/zookeeper/quota/traces/entries/zookeeper_stats", { data: "count=0,bytes=0" });
+  await using operator = await Tab.open(browser, fixture.urlOf(1));
+  const dialog = operator.page.getByRole("dialog");
+  await operator.go("applications/traces", "no customer");
+  await operator.page.getByRole("button", { name: /^Retry entry/ }).click();
+  await dialog.getByRole("button", { name: /without a password/i }).click();
+  expect(await dialog.getByText("no customer").innerText()).toBe(error);
+  await operator.answer("Retry");
+  await operator.see("/traces/entries would exceed a hard quota");
+  await checkPage("retry-refused", operator);
+  await zk.deleteAll("/zookeeper/quota/traces");
+  await zk.deleteAll("/traces");
+});
+
+test("a queue's banner says that its pause is ignored, and goes with the queue", async () => {
+  const items = new LockingQueue(zk, "/items");
+  await items.put("1");
+  await new WorkerQueue(zk, "/items").pause({ identifier: "Ann" });
+  await using _ = await items.take();
+  await tab.go("applications/items", "but a consumer has taken a job since");
+  await checkPage("pause-ignored");
+  await zk.deleteAll("/items");
+  await tab.see("Znode not found");
+  expect(await tab.page.locator("main").innerText()).not.toMatch(/Paused|Resume|Find jobs/);
+  await checkPage("deleted");
 });
 
 test("a table is sorted over all its rows, and says when the workers have gone", async () => {

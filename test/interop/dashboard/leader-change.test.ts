@@ -1,5 +1,6 @@
 import { expect, onTestFinished, test } from "vitest";
 import { op } from "../../../src/client/index.ts";
+import { WorkerQueue } from "../../../src/recipes/index.ts";
 import { launchChromium, Tab } from "../../support/dashboard/browser.ts";
 import { DashboardFixture } from "../../support/dashboard/dashboard-fixture.ts";
 
@@ -77,4 +78,36 @@ test("an edit, a move and a restore each survive the death of the leader", { tim
   await duringElection("/moved", "restore", undo, "Restore");
   await expectWhole("/app");
   expect(await zk.exists("/moved")).toBeNull();
+});
+
+test("a pause survives the death of the leader, and the workers obey it", { timeout: 240_000 }, async () => {
+  await using fixture = await DashboardFixture.start("menagerie");
+  const { ensemble } = fixture;
+  const zk = await fixture.client();
+  const browser = await launchChromium();
+  onTestFinished(() => browser.close());
+  const queue = new WorkerQueue(zk, "/mails");
+  const started: unknown[] = [];
+  await using _ = queue.work((job) => started.push(job));
+  await queue.put("before");
+  await queue.drained();
+  const { sid } = await ensemble.leader();
+  await using tab = await Tab.open(browser, fixture.urlOf((sid % 3) + 1));
+  await tab.go("applications/mails");
+  await tab.press("Pause");
+  await tab.answer("Edit without a password");
+  // The call reaches the follower once its leader is dead.
+  await tab.page.route("**/api/pause", (route) => ensemble.kill(sid).then(() => route.continue()), {
+    times: 1,
+  });
+  await tab.answer("Pause");
+  await tab.see("Paused by a user of the dashboard");
+  expect((await ensemble.leader()).sid).not.toBe(sid);
+  await queue.put("during", { key: "during" });
+  await tab.see("0 taken, 1 waiting");
+  expect([started, await tab.page.getByRole("dialog").count(), tab.problems]).toEqual([["before"], 0, []]);
+  await tab.press("Resume");
+  await tab.answer("Resume");
+  await queue.drained();
+  expect(started).toEqual(["before", "during"]);
 });

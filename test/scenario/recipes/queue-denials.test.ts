@@ -3,8 +3,16 @@ import { createHash } from "node:crypto";
 import { once } from "node:events";
 import { expect, it, vi } from "vitest";
 import { addRule, removeRules } from "../../../src/actions/rules.ts";
-import { UnrecoverableError, WorkerQueue, type WorkerQueuePutOptions } from "../../../src/recipes/index.ts";
+import { searchApplications } from "../../../src/applications/search.ts";
+import { INSPECTIONS } from "../../../src/protocol/inspection.ts";
+import {
+  LockingQueue,
+  UnrecoverableError,
+  WorkerQueue,
+  type WorkerQueuePutOptions,
+} from "../../../src/recipes/index.ts";
 import { startTestServer, type TestServer } from "../../../src/testing/index.ts";
+import { addDeadLetters } from "../../support/applications.ts";
 import { runMenagerie } from "../../support/cli/run-menagerie.ts";
 import { readDocs } from "../../support/repository/generated-section.ts";
 import { until } from "../../support/until.ts";
@@ -83,6 +91,65 @@ it.each([
     expect(await queue.cancel(id!)).toEqual({ isCancelled: true, state: "waiting" });
   },
 );
+
+it("apps warns of a byte quota that has room for a lock, but not for a job", async () => {
+  await using server = await startTestServer(ENFORCING);
+  const queue = new WorkerQueue(await server.connect(), P);
+  const put = () => queue.put("x".repeat(1498));
+  await put();
+  await menagerie(server, `cli setquota -B 4000 ${P}/entries`);
+  expect((await menagerie(server, "apps")).out).not.toContain("quota");
+  await put();
+  await expect(put()).rejects.toMatchObject({ code: "QUOTAEXCEEDED" });
+  expect((await menagerie(server, "apps")).out).toContain(
+    `The hard quota of ${P}/entries is used up (3000 of 4000 bytes, and a job takes up to 1500)`,
+  );
+});
+
+it.each([
+  ["say that they enforce none", true, []],
+  [
+    "do not say whether they enforce it",
+    false,
+    [expect.stringContaining("No job is being taken"), expect.stringContaining("if the servers enforce")],
+  ],
+])("a full quota is not blamed for a stall if the servers %s", async (_, tells, warnings) => {
+  await using server = await startTestServer({ settings: { enforceQuota: "false" } });
+  const zk = await server.connect();
+  for (const job of [1, 2, 3]) await new WorkerQueue(zk, P).put(job);
+  await menagerie(server, "cli setquota -N 2 /queues");
+  // Apache's servers take an inspection for a missing znode.
+  const get = zk.get.bind(zk);
+  if (!tells)
+    vi.spyOn(zk, "get").mockImplementation((path, options) =>
+      get(path.replace(INSPECTIONS.policies, "missing"), options),
+    );
+  const steps = await Array.fromAsync(searchApplications(zk, "/", {}));
+  expect(steps.flatMap((step) => step.applications)).toMatchObject([{ problems: [], warnings }]);
+});
+
+it("a retry that a quota refuses names the znode that is full", async () => {
+  await using server = await startTestServer(ENFORCING);
+  const zk = await server.connect();
+  await addDeadLetters(zk, P, 1);
+  await zk.ensurePath(`${P}/entries`);
+  await menagerie(server, `cli setquota -N 1 ${P}/entries`);
+  const queue = new WorkerQueue(zk, P);
+  const [letter] = await queue.deadLetters();
+  await expect(queue.retry(letter!.id)).rejects.toMatchObject({ code: "QUOTAEXCEEDED", path: `${P}/entries` });
+});
+
+it("apps says when a consumer ignores a pause", async () => {
+  await using server = await startTestServer();
+  const zk = await server.connect();
+  const items = new LockingQueue(zk, P);
+  for (const item of ["1", "2"]) await items.put(item);
+  await using _before = await items.take();
+  await menagerie(server, `apps pause ${P}`);
+  expect((await menagerie(server, "apps")).out).not.toContain("since");
+  await using _after = await items.take();
+  expect((await menagerie(server, "apps")).out).toContain("but a consumer has taken a job since");
+});
 
 it("a block repeats neither the jobs that have succeeded nor those that are given up", async () => {
   const digest = createHash("sha1").update("super:secret").digest("base64");
