@@ -93,6 +93,10 @@ function Jobs({ queue, query, ask }: { queue: string; query: Query; ask(query: Q
     ...(hasWorkers ? [{ session: job.worker ?? null }] : []),
     ...(hasErrors ? [job.error ?? ""] : []),
   ];
+  const turn = ({ currentTarget }: { currentTarget: HTMLElement }, page: Query): void => {
+    currentTarget.closest(".card")?.scrollIntoView();
+    ask(page);
+  };
   const buttons = (job: JobRow) => (
     <div class="actions">
       {key !== undefined && (
@@ -130,14 +134,14 @@ function Jobs({ queue, query, ask }: { queue: string; query: Query; ask(query: Q
             <button
               type="button"
               disabled={query.afters.length === 0}
-              onClick={() => ask({ ...query, afters: query.afters.slice(0, -1) })}
+              onClick={(event) => turn(event, { ...query, afters: query.afters.slice(0, -1) })}
             >
               Earlier jobs
             </button>
             <button
               type="button"
               disabled={value.next === null}
-              onClick={() => ask({ ...query, afters: [...query.afters, value.next!] })}
+              onClick={(event) => turn(event, { ...query, afters: [...query.afters, value.next!] })}
             >
               Later jobs
             </button>
