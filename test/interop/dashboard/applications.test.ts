@@ -161,7 +161,9 @@ test("a job is found by its key and rescheduled, and another is listed and cance
   await card.getByRole("button", { name: "Waiting" }).click();
   await card.getByRole("button", { name: "Later jobs" }).click();
   await visitor.see("reminder 20", "Find jobs");
-  expect((await card.getByText("reminder 20").boundingBox())!.y, "the new page is in view").toBeGreaterThan(0);
+  expect((await card.getByText("reminder 20").boundingBox())!.y, "the new page is in view").toBeGreaterThan(
+    0,
+  );
   await checkPage("jobs", visitor);
   await card.getByRole("button", { name: /^Cancel job/ }).click();
   await visitor.answer("Remove job");

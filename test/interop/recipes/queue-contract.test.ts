@@ -46,8 +46,7 @@ const cancelling =
     expect(await direct.size()).toBe(0);
   };
 
-const pauseOf = async (zk: Client, { path }: WorkerQueue) =>
-  (await zk.getText(`${path}/taken`)).value.trim();
+const pauseOf = async (zk: Client, { path }: WorkerQueue) => (await zk.getText(`${path}/taken`)).value.trim();
 
 const CASES: Record<string, Case> = {
   "put with a key": putting(0),
@@ -116,7 +115,10 @@ const CASES: Record<string, Case> = {
     await zk.ensurePath(`${direct.path}/taken`);
     await zk.set(`${direct.path}/taken`, '{"pausedBy":"?","pausedAtMs":0}');
     await faulty((queue) => queue.resume());
-    expect(await zk.get(`${direct.path}/taken`)).toMatchObject({ data: { length: 31 }, stat: { version: 2 } });
+    expect(await zk.get(`${direct.path}/taken`)).toMatchObject({
+      data: { length: 31 },
+      stat: { version: 2 },
+    });
     expect(await pauseOf(zk, direct)).toBe("");
   },
   async "work through a pause"(direct, faulty) {

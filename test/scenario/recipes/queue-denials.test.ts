@@ -136,7 +136,10 @@ it("a retry that a quota refuses names the znode that is full", async () => {
   await menagerie(server, `cli setquota -N 1 ${P}/entries`);
   const queue = new WorkerQueue(zk, P);
   const [letter] = await queue.deadLetters();
-  await expect(queue.retry(letter!.id)).rejects.toMatchObject({ code: "QUOTAEXCEEDED", path: `${P}/entries` });
+  await expect(queue.retry(letter!.id)).rejects.toMatchObject({
+    code: "QUOTAEXCEEDED",
+    path: `${P}/entries`,
+  });
 });
 
 it("apps says when a consumer ignores a pause", async () => {
