@@ -7,6 +7,8 @@ import type { Job } from "../../../../src/recipes/index.ts";
 import { faultAt, offline, type Process, scenario, UPDATE } from "../../../support/recipes/scenario.ts";
 
 const P = "/jobs";
+/** With this in `taken`, a worker's first multi is a claim. */
+const PADDING = " ".repeat(31);
 const open = ({ recipes, zk }: Process) => new recipes.WorkerQueue<unknown>(zk, P);
 const numbers = (length: number, from = 0) => Array.from({ length }, (_, at) => from + at);
 const fill = (b: Process, jobs: readonly unknown[]) => Promise.all(jobs.map((job) => open(b).put(job)));
@@ -72,6 +74,49 @@ describe.each([
     await b.zk.setAcl(`${P}/entries/${id}`, parseAcl("world:anyone:cdrwa"));
     await open(b).drained();
     expect(started).toEqual([1, 2, 0]);
+  });
+
+  scenario("a job that must run alone, but may not be written, holds up no other", async (a, b) => {
+    prepare(a.zk);
+    const [id] = await fill(b, numbers(3));
+    await b.zk.set(`${P}/entries/${id}`, "0");
+    await b.zk.setAcl(`${P}/entries/${id}`, parseAcl("world:anyone:ra"));
+    const started: unknown[] = [];
+    open(a).work((job) => started.push(job), { attemptsMax: 1, backoff: { initialMs: 1 } });
+    await b.sleep(500);
+    expect([started, a.reports.length]).toEqual([[1, 2], 1]);
+    await b.zk.setAcl(`${P}/entries/${id}`, parseAcl("world:anyone:cdrwa"));
+    await open(b).drained();
+    expect(started).toEqual([1, 2, 0]);
+  });
+
+  scenario("a worker runs the delayed jobs of a queue that was created again", async (a, b) => {
+    prepare(a.zk);
+    const started: unknown[] = [];
+    open(a).work((job) => started.push(job));
+    await open(b).put("old", { delayMs: 100 });
+    await open(b).drained();
+    await b.zk.deleteAll(`${P}/delayed`);
+    const requests = a.route.requests;
+    await open(b).put("new", { delayMs: 100 });
+    await b.sleep(2000);
+    expect(a.route.requests - requests).toBeLessThan(30);
+    expect(started).toEqual(["old", "new"]);
+  });
+
+  scenario("a claim whose reply is lost costs no attempt if the queue is paused meanwhile", async (a, b) => {
+    prepare(a.zk);
+    await open(b).put(1);
+    await b.zk.create(`${P}/taken`, { data: PADDING });
+    faultAt(a, UPDATE, "loseReply", 1000);
+    const attempts: number[] = [];
+    open(a).work((_, { attempt }) => attempts.push(attempt));
+    await b.sleep(500);
+    await open(b).pause();
+    await b.sleep(5000);
+    await open(b).resume();
+    await open(b).drained();
+    expect(attempts).toEqual([1]);
   });
 
   scenario("an idle worker does not count as busy, and gives up a job that it rejects", async (a, b) => {
@@ -161,6 +206,7 @@ scenario("workers that compete also lock each job in the txn that counts its att
 
 scenario("a claim whose reply is lost costs no attempt", async (a, b) => {
   await open(b).put(1);
+  await b.zk.create(`${P}/taken`, { data: PADDING });
   faultAt(a, UPDATE, "loseReply", 200);
   const attempts: number[] = [];
   open(a).work((_, { attempt }) => attempts.push(attempt));
@@ -170,6 +216,7 @@ scenario("a claim whose reply is lost costs no attempt", async (a, b) => {
 
 scenario("a worker that stops during a claim runs the attempt that it has counted", async (a, b) => {
   await open(b).put(1);
+  await b.zk.create(`${P}/taken`, { data: PADDING });
   faultAt(a, UPDATE, "stall", 200);
   const attempts: number[] = [];
   const worker = open(a).work((_, { attempt }) => attempts.push(attempt));
