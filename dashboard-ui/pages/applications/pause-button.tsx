@@ -63,7 +63,7 @@ export function PauseButton({ queue: { path, paused, isPausable } }: { queue: Qu
           )}
           <p>
             {request.action === "pause"
-              ? "Running jobs finish, and producers can still add jobs. No WorkerQueue starts another one until the queue is resumed. Consumers of kazoo, a LockingQueue or Menagerie 0.10.0 ignore the pause."
+              ? "Running jobs finish, and producers can still add jobs. No WorkerQueue starts another one until the queue is resumed. Consumers of kazoo or a LockingQueue ignore the pause."
               : "The workers start the waiting jobs at once."}
           </p>
         </Dialog>
