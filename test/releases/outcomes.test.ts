@@ -35,8 +35,8 @@ it("safety.newest refuses a start without the log that it names", async () => {
 
 it("a rule with history= admits its client, and no other", async () => {
   await using server = await start();
-  const read = (user: string) => runAs(user, server, "diff /team --from 0x1");
-  expect(await read("bob")).toMatchObject({ code: 0, out: expect.stringContaining("second") });
+  const read = (user: string) => runAs(user, server, "history /team --json");
+  expect(await read("bob")).toMatchObject({ code: 0, out: expect.stringContaining('"path":"/team"') });
   expect(await read("eve")).toMatchObject({ code: 1, out: "" });
 });
 

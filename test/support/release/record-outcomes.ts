@@ -58,9 +58,9 @@ const facts = {
   deletion: await recordStoppedDeletion(zk),
 };
 await zk.create("/team", { data: "first" });
-await zk.set("/team", "second");
 await menagerie(["init-admin", "ann", "--server", servers], `${PASSWORD}\n`);
 await rule(servers, `add subtree /team history=digest:${digestAcl("bob", PASSWORD)[0]!.id.id}`);
+await zk.set("/team", "second");
 await zk.close();
 await server.stop();
 mkdirSync(tools, { recursive: true });
