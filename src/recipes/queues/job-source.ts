@@ -16,7 +16,7 @@ import type { ErrorSink } from "../shared/report.ts";
 import { ValueFormat, type ValueOptions } from "../shared/value-format.ts";
 import { Wakeup } from "../shared/wakeup.ts";
 import { childrenIfExists, readZnode } from "../shared/znode-calls.ts";
-import { type ClaimContext, claimJob, StaleRead } from "./claim-job.ts";
+import { type ClaimContext, claimJob, padBehind, StaleRead } from "./claim-job.ts";
 import { InvalidItems } from "./item-values.ts";
 import { JobIndex } from "./job-index.ts";
 import { JobReads, type ReadJob } from "./job-reads.ts";
@@ -47,7 +47,7 @@ export interface ClaimedJob<T> extends Admission {
   /** Why the servers have refused to count the attempt, if they have. */
   readonly refusal?: unknown;
   /** Unlocks a job that has waited, and claims it for an attempt before a rival can learn of that. */
-  claimAgain(): Promise<TakenJob<T> | undefined>;
+  claimAgain(leave: () => void): Promise<ClaimedJob<T> | undefined>;
 }
 
 /** What a worker can take. */
@@ -168,6 +168,7 @@ export class JobSource<T> {
     const context = { client: this.#client, locks: paths.locks, reads: this.#reads, pause, hold: this.#hold };
     let candidates = new Map<string, PromiseSettledResult<Candidate<T>>>();
     let hasEnded = false;
+    let first: ReadJob | undefined;
     const claim = async (name: string): Promise<Claim<ClaimedJob<T>>> => {
       const candidate = candidates.get(name)!;
       if (candidate.status === "rejected") throw candidate.reason;
@@ -176,8 +177,10 @@ export class JobSource<T> {
       const { read, decoded } = candidate.value;
       const admission = slots.admit(read.stat, "value" in decoded);
       hasEnded = admission.endsBatch === true;
-      return claimAdmitted(context, read, decoded, admission, deadline).catch((error) =>
-        this.#skipIfPrivate(paths.items, name, error, deadline),
+      first ??= read;
+      return claimAdmitted(context, read, decoded, admission, deadline).then(
+        (item) => (item === undefined ? "missed" : { item }),
+        (error) => this.#skipIfPrivate(paths.items, name, error, deadline),
       );
     };
     return {
@@ -195,8 +198,10 @@ export class JobSource<T> {
         if (failed >= 0) results.fill(results[failed]!, failed);
         candidates = new Map(names.map((name, at) => [name, results[at]!]));
         hasEnded = false;
+        first = undefined;
       },
       claim,
+      onSent: () => first && padBehind(context, first),
     };
   }
 
@@ -250,11 +255,10 @@ async function claimAdmitted<T>(
   decoded: Decoded<T>,
   admission: Admission & Pick<ClaimedJob<T>, "refusal">,
   deadline: Deadline,
-): Promise<Claim<ClaimedJob<T>>> {
-  const claim = (isAttempt: boolean) => claimJob(context, read, decoded, isAttempt, deadline);
+): Promise<ClaimedJob<T> | undefined> {
   let job: TakenJob<T> | undefined;
   try {
-    job = await claim(admission.isAttempt === true);
+    job = await claimJob(context, read, decoded, admission.isAttempt === true, deadline);
   } catch (refusal) {
     // A job that cannot be written waits with its lock, so that it does not hold up the others.
     const isOwn =
@@ -264,10 +268,16 @@ async function claimAdmitted<T>(
   } finally {
     if (job === undefined) admission.leave?.();
   }
-  if (job === undefined) return "missed";
-  const claimAgain = async (): Promise<TakenJob<T> | undefined> => {
-    await deadline.until(job.release());
-    return claim(true).catch((error) => (error instanceof StaleRead ? undefined : Promise.reject(error)));
+  if (job === undefined) return undefined;
+  const claimAgain = async (leave: () => void): Promise<ClaimedJob<T> | undefined> => {
+    try {
+      await deadline.until(job.release());
+      return await claimAdmitted(context, read, decoded, { leave, isAttempt: true }, deadline);
+    } catch (error) {
+      leave();
+      if (error instanceof StaleRead) return undefined;
+      throw error;
+    }
   };
-  return { item: { ...admission, job, claimAgain } };
+  return { ...admission, job, claimAgain };
 }
