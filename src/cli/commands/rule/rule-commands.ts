@@ -144,6 +144,8 @@ function authorityLines([report]: readonly RulesReport[]): string[] {
 export function remove(invocation: RuleInvocation): Promise<number> {
   return run(invocation, async (sessions) => {
     const removed = await removeRules(sessions.clients[0]!, invocation.args, invocation.flags.force);
+    // Once each member has answered, none of them enforces the rules any more.
+    await reportsOf(sessions);
     return {
       json: { removed: removed.map(({ id }) => id) },
       lines: removed.map(({ id, rule }) => `Removed rule ${id}: ${rule || "(damaged)"}`),
