@@ -121,7 +121,7 @@ test("the advice for an unconfirmed password also works if there is an administr
   await initAdmin(server);
   const api = new DashboardCaller(server.port);
   const ann = { user: "ann", password: "s3cr3t" };
-  await expect(api.signIn(ann)).rejects.toThrow("sign in at /operators");
+  await expect(api.signIn(ann)).rejects.toThrow(`create /operators "" auth::cdrwa`);
   await (await server.client(AS_ANN)).create("/operators", { acl: CREATOR_ACL });
-  await api.signIn({ ...ann, path: "/operators" });
+  await api.signIn(ann);
 });
