@@ -38,6 +38,9 @@ export interface KeyedJob {
   readonly onGone?: () => Error;
 }
 
+/** A job with the time of its put, from which its delay counts. */
+type CalledJob = KeyedJob & { readonly calledMs: number };
+
 /** Either the id with which a put resolves without adding its job, or the job that it has to remove. */
 type Plan = { readonly id: string } | { readonly removed: QueuedZnodes | undefined };
 
@@ -72,6 +75,7 @@ export class JobKeys {
     const { key, keepMs, data, acl, priority, items, replaces } = job;
     const [client, records] = [this.#client, this.#records];
     const path = records.pathOf(key);
+    const calledMs = Date.now();
     let firstSentMs = 0;
     let hasSwept = false;
     return retryWrite(client, deadline, async (mayBeApplied) => {
@@ -90,7 +94,7 @@ export class JobKeys {
           if (hasSwept) await this.#sweep(keys.version, deadline);
           if (hasSwept) continue;
         }
-        const plan = await this.#plan(job, stored, mayBeApplied, deadline);
+        const plan = await this.#plan({ ...job, calledMs }, stored, mayBeApplied, deadline);
         if ("id" in plan) return plan.id;
         if (reservation.status === "rejected") throw reservation.reason;
         const id = reservation.value.name;
@@ -125,7 +129,7 @@ export class JobKeys {
 
   /** @throws JobError if the key's job was cancelled, or cannot be replaced */
   async #plan(
-    job: KeyedJob,
+    job: CalledJob,
     stored: StoredKey | undefined,
     mayBeApplied: boolean,
     deadline: Deadline,
@@ -166,17 +170,21 @@ export class JobKeys {
   }
 
   /** Whether the job with this id is in the queue, and cannot have been added by an earlier call for `job`. */
-  async #differs({ data, priority, dueMs }: KeyedJob, id: string, deadline: Deadline): Promise<boolean> {
+  async #differs(job: CalledJob, id: string, deadline: Deadline): Promise<boolean> {
+    const { data, priority, dueMs, calledMs } = job;
     const stored = await readIfExists(this.#client, jobPaths(this.#queue, id).path, deadline);
     if (stored === undefined) return false;
     const { ctime } = stored.stat;
-    // A repetition has the same due time, or the same delay and so a due time that is later by the job's age.
-    const laterMs = (dueMs ?? Date.now()) - Number(DELAYED_NAME.exec(id)?.[2] ?? ctime);
+    const laterMs = (dueMs ?? calledMs) - Number(DELAYED_NAME.exec(id)?.[2] ?? ctime);
+    // A repetition has the same due time, or the same delay and so a due time that is later by the job's age. Once that
+    // time has come, it may have no delay.
+    const isSameTime =
+      [0, calledMs - ctime].some((expectedMs) => Math.abs(laterMs - expectedMs) <= DUE_MARGIN_MS) ||
+      (dueMs === undefined && laterMs > 0);
     return (
       Buffer.compare(Buffer.from(data), stored.data ?? new Uint8Array(0)) !== 0 ||
       priority !== Number(id.split("-")[1]) ||
-      laterMs < -DUE_MARGIN_MS ||
-      laterMs > Date.now() - ctime + DUE_MARGIN_MS
+      !isSameTime
     );
   }
 

@@ -68,6 +68,7 @@ for (const [change, job, options] of [
   ["data", "11:00", LATER],
   ["priority", "10:00", { ...LATER, priority: 1 }],
   ["later time", "10:00", { ...KEY, delayMs: 3_900_000 }],
+  ["time that is later by less than the job's age", "10:00", { ...KEY, delayMs: 3_570_000 }],
   ["earlier time", "10:00", KEY],
 ] as const)
   scenario(`a rescheduling with an outdated id and its own ${change} rejects`, async (a) => {
@@ -83,6 +84,25 @@ for (const [change, job, options] of [
       expect(await open(a).put("10:00", { ...KEY, delayMs, replaces })).toBe(id);
     expect(await valuesOf(a)).toEqual(["10:00"]);
   });
+
+scenario("a rescheduling is repeated without a delay once its time has come", async (a) => {
+  const replaces = await open(a).put("9:00", LATER);
+  const id = await open(a).put("10:00", { ...KEY, delayMs: 30_000, replaces });
+  await a.sleep(60_000);
+  expect(await open(a).put("10:00", { ...KEY, replaces })).toBe(id);
+});
+
+scenario("a rescheduling with the same delay is a repetition, although it waits for a connection", async (a) => {
+  const replaces = await open(a).put("9:00", LATER);
+  const id = await open(a).put("10:00", { ...LATER, replaces });
+  await a.sleep(60_000);
+  a.route.onRequest = () => {
+    a.route.onRequest = undefined;
+    a.route.offlineUntilMs = a.nowMs + 15_000;
+    return "loseReply";
+  };
+  expect(await open(a).put("10:00", { ...LATER, replaces })).toBe(id);
+});
 
 scenario("a rescheduling whose reply is lost resolves, although its job was replaced", async (a, b) => {
   const replaces = await open(a).put("9:00", LATER);
