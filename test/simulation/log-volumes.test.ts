@@ -122,6 +122,28 @@ describe("after a restore from volume snapshots", () => {
   );
 });
 
+describe("if the header of every member's only log file is torn", () => {
+  it.each([
+    ["in a dataLogDir", SEPARATE],
+    ["beside the snapshots", {}],
+  ])("the ensemble serves again, with the logs %s", (_, options) =>
+    Site.run(options, async (site) => {
+      await site.found(ALL);
+      await site.call(ALL, (client) => client.create("/torn", { data: "x".repeat(2000) }));
+      await site.advance(RECORDED_MS);
+      site.kill(...ALL);
+      for (const sid of ALL) {
+        const logs = site.logs(sid).map(([path, bytes]) => [path, Buffer.from(bytes)] as const);
+        expect(logs).toHaveLength(1);
+        logs[0]![1].fill(0, 0, SECTOR_BYTES);
+        site.swapLogs(sid, logs);
+      }
+      site.start(...ALL);
+      expect(await site.serve(ALL)).toBe(true);
+    }),
+  );
+});
+
 describe("one member with an older log", () => {
   it("is repaired if the others run", () =>
     Site.run(SEPARATE, async (site) => {
@@ -144,6 +166,21 @@ describe("one member with an older log", () => {
       await expectWaitForThird(site, "/last");
     }),
   );
+
+  it("waits for the other holder of a write, although the header of its only log file is torn", () =>
+    Site.run(SEPARATE, async (site) => {
+      await site.found([2, 3, 1]);
+      site.kill(1);
+      expect(await site.serve([2, 3])).toBe(true);
+      await site.call([2], (client) => client.create("/torn", { data: "x".repeat(2000) }));
+      const older = site.logs(2).map(([path, bytes]) => [path, Buffer.from(bytes)] as const);
+      expect(older).toHaveLength(1);
+      older[0]![1].fill(0, 0, SECTOR_BYTES);
+      await writeRecorded(site, 2, "/last");
+      site.kill(2, 3);
+      site.swapLogs(2, older);
+      await expectWaitForThird(site, "/last");
+    }));
 
   it("waits for the other holder of a write, although its log ends in a torn write", () =>
     Site.run(SEPARATE, async (site) => {

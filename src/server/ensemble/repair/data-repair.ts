@@ -55,7 +55,7 @@ export class DataRepair {
   readonly #files: DataFiles;
   readonly #epochs: EpochFiles;
   readonly #log: Log;
-  readonly #findLogLoss: ((lastZxid: Zxid) => Promise<Damage | undefined>) | undefined;
+  readonly #findLogLoss: ((lastZxid: Zxid, wasCut: boolean) => Promise<Damage | undefined>) | undefined;
   #damage: Damage | undefined;
   #onDamage: (() => void) | undefined;
   #timeline: Timeline | undefined;
@@ -65,7 +65,7 @@ export class DataRepair {
     storageFactory: StorageFactory,
     directory: DataDirectory,
     { disk, clock, log }: HostPorts,
-    findLogLoss?: (lastZxid: Zxid) => Promise<Damage | undefined>,
+    findLogLoss?: (lastZxid: Zxid, wasCut: boolean) => Promise<Damage | undefined>,
   ) {
     this.#findLogLoss = findLogLoss;
     this.#storageFactory = storageFactory;
@@ -155,8 +155,8 @@ export class DataRepair {
     if (damage !== undefined && !isTolerated) return await this.begin(damage);
     const { lastZxid, logTail } = recovered!;
     // The hole may have hidden a loss at the end. A log that was cut at its hole is as short as an older copy.
-    const loss = isShort || isTolerated ? undefined : await this.#findLogLoss?.(lastZxid);
-    if (loss !== undefined && (isFilled || loss.logEnd === "short")) return await this.begin(loss);
+    const loss = isShort || isTolerated ? undefined : await this.#findLogLoss?.(lastZxid, !isFilled);
+    if (loss !== undefined) return await this.begin(loss);
     const { current } = await openEpochs(this.#epochs, directory.snapDir, lastZxid);
     await updateLogMark(disk, directory, logTail.empty);
     if (isTolerated) await this.#continueUnrepaired(NO_DIGEST, "Compare it with the others");

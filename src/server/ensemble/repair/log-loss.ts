@@ -12,19 +12,23 @@ import { SafetyFiles } from "../safety/safety-files.ts";
 
 const CHECK_MOUNT = "Check that its volume is mounted, and that dataLogDir is right.";
 
-/** @param lastZxid the last txn of the recovered data, or undefined if the recovery has failed */
+/**
+ * @param lastZxid the last txn of the recovered data, or undefined if the recovery has failed
+ * @param wasCut whether the member has just cut its log at a hole, which may have removed the only file
+ */
 export async function findLogLoss(
   { storage }: Config,
   ports: HostPorts,
   directory: DataDirectory,
   lastZxid: Zxid | undefined,
+  wasCut: boolean,
 ): Promise<Damage | undefined> {
   const { snapDir, logDir } = directory;
   // A lost file is damage even without a recorded change. Otherwise the member would write a file of the same name into
   // an empty mount point, and a later mount would replace it unnoticed.
   const lostFile = await findLostLog(ports.disk, directory);
   if (lostFile !== undefined) return { finding: `${lostFile} ${CHECK_MOUNT}`, logEnd: "lost" };
-  const hasLogs = logNames(await ports.disk.list(logDir)).length > 0;
+  const hasLogs = wasCut || logNames(await ports.disk.list(logDir)).length > 0;
   // Beside the snapshots, or without `forceSync`, a short log is what a power failure can leave.
   if (lastZxid === undefined || (hasLogs && (logDir === snapDir || !storage.syncsLog))) return undefined;
   const lost = await lostChange(ports, snapDir, lastZxid);
