@@ -1,5 +1,5 @@
 // Bundles the code of released commits. Many test files use the same commit, so each bundle is kept in .cache/.
-// The bundles import our development dependencies, so `string-width` stays among those for as long as 0.11.0 runs here.
+// The bundles import our development dependencies, which therefore include `picocolors` and `string-width`.
 
 import { hash } from "node:crypto";
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
