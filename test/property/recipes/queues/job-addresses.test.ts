@@ -92,17 +92,20 @@ scenario("a rescheduling is repeated without a delay once its time has come", as
   expect(await open(a).put("10:00", { ...KEY, replaces })).toBe(id);
 });
 
-scenario("a rescheduling with the same delay is a repetition, although it waits for a connection", async (a) => {
-  const replaces = await open(a).put("9:00", LATER);
-  const id = await open(a).put("10:00", { ...LATER, replaces });
-  await a.sleep(60_000);
-  a.route.onRequest = () => {
-    a.route.onRequest = undefined;
-    a.route.offlineUntilMs = a.nowMs + 15_000;
-    return "loseReply";
-  };
-  expect(await open(a).put("10:00", { ...LATER, replaces })).toBe(id);
-});
+scenario(
+  "a rescheduling with the same delay is a repetition, although it waits for a connection",
+  async (a) => {
+    const replaces = await open(a).put("9:00", LATER);
+    const id = await open(a).put("10:00", { ...LATER, replaces });
+    await a.sleep(60_000);
+    a.route.onRequest = () => {
+      a.route.onRequest = undefined;
+      a.route.offlineUntilMs = a.nowMs + 15_000;
+      return "loseReply";
+    };
+    expect(await open(a).put("10:00", { ...LATER, replaces })).toBe(id);
+  },
+);
 
 scenario("a rescheduling whose reply is lost resolves, although its job was replaced", async (a, b) => {
   const replaces = await open(a).put("9:00", LATER);
