@@ -20,7 +20,6 @@ import {
 } from "../protocol/rules.ts";
 import { ActionError, tolerating } from "./action-error.ts";
 import { isWithin } from "./inspect.ts";
-import { rejectOpenedHistory } from "./opened-history.ts";
 import { absence } from "./walk/paced-walk.ts";
 
 /** Why a client may not read the rules. */
@@ -65,18 +64,14 @@ export async function currentRules(client: Client): Promise<RulesReport> {
  * Stores a rule that has been parsed, and removes expired ones that an Apache leader has left. Resolves with its id.
  *
  * @param replaced a rule that is removed in the same txn
- * @param mayOpenHistory as for {@link removeRules}
  * @throws ActionError
  */
 export async function addRule(
   client: Client,
   rule: Omit<StoredRule, "by">,
   replaced?: RuleStatus,
-  mayOpenHistory = false,
 ): Promise<string> {
   const { rules, expired } = await currentRules(client);
-  if (replaced !== undefined && !mayOpenHistory)
-    rejectOpenedHistory([replaced], rules, rule.reportOnly ? undefined : rule.rule);
   const [, pattern] = /^subtree (\S*\*\S*)/.exec(rule.rule) ?? [];
   if (pattern !== undefined && (await client.exists(pattern).catch(absence)) === null)
     throw new ActionError(
@@ -120,20 +115,10 @@ export async function enforceRule(client: Client, id: string): Promise<string> {
   return addRule(client, { rule: old.source ?? old.rule, expires: old.expires, comment: old.comment }, old);
 }
 
-/**
- * Removes all of these rules, or none. Resolves with them.
- *
- * @param mayOpenHistory whether the clients of a rule with `history=` may get the earlier values that these have hidden
- * @throws ActionError
- */
-export async function removeRules(
-  client: Client,
-  ids: readonly string[],
-  mayOpenHistory = false,
-): Promise<RuleStatus[]> {
+/** Removes all of these rules, or none. Resolves with them. @throws ActionError */
+export async function removeRules(client: Client, ids: readonly string[]): Promise<RuleStatus[]> {
   const report = await currentRules(client);
   const rules = [...new Set(ids)].map((id) => storedRule(report, id));
-  if (!mayOpenHistory) rejectOpenedHistory(rules, report.rules);
   await explained(() => client.multi(rules.map(({ znode }) => op.delete(znode!))));
   return rules;
 }

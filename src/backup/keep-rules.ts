@@ -1,6 +1,6 @@
 // An operator blocks the client that destroyed the data, and then restores. The restore must not lift that block,
 // nor revive a password of the administrator that has been replaced.
-import { type RuleZnode, readStoredRules } from "../core/access/rules/stored-rules.ts";
+import { type RuleZnode, readStoredRules, restrictsReads } from "../core/access/rules/stored-rules.ts";
 import type { DataTree } from "../core/tree/data-tree.ts";
 import { NO_CHANGE_SINK, NO_NODE } from "../core/tree/tree-types.ts";
 import { OpCode } from "../protocol/opcode.ts";
@@ -83,10 +83,6 @@ function replaceRules(
   }));
   for (const { path } of saved) apply(restored, { type: OpCode.delete, path });
   for (const { time, ...body } of [...present, ...renumbered]) apply(restored, body, time);
-}
-
-function restrictsReads({ rule, stored }: RuleZnode): boolean {
-  return rule?.readers !== undefined && stored?.reportOnly !== true;
 }
 
 function keepAdministrators(current: DataTree, restored: DataTree): void {

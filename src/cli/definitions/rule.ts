@@ -18,8 +18,6 @@ const FORCE_FLAG: FlagDefinition = {
   description: "enforce the rule even if it locks out the clients of another rule",
 };
 
-const REVEAL = "even if a rule with history= then reveals the earlier values that it has hidden";
-
 const add = defineCommand<RuleFlags>({
   name: "add",
   summary: "limit or block clients, or restrict who may access a subtree",
@@ -54,12 +52,7 @@ const replace = defineCommand<RuleFlags>({
     { syntax: "<id>", description: "the id of the old rule" },
     { syntax: "<rule...>", description: "the selector and the effect of the new one" },
   ],
-  flags: [
-    EXPIRES_FLAG,
-    COMMENT_FLAG,
-    { ...FORCE_FLAG, description: `${FORCE_FLAG.description}, and remove the old one ${REVEAL}` },
-    ...SESSION_FLAGS,
-  ],
+  flags: [EXPIRES_FLAG, COMMENT_FLAG, FORCE_FLAG, ...SESSION_FLAGS],
   examples: ["menagerie rule replace 3 subtree /kafka write=x509:kafka write=x509:kafka-2"],
   run: async (invocation) => (await load()).replace(invocation),
 });
@@ -85,7 +78,7 @@ const remove = defineCommand<RuleFlags>({
   name: "remove",
   summary: "remove rules",
   args: [{ syntax: "<ids...>", description: "the ids of the rules" }],
-  flags: [{ ...FORCE_FLAG, description: `remove a rule ${REVEAL}` }, ...SESSION_FLAGS],
+  flags: SESSION_FLAGS,
   examples: ["menagerie rule remove 3 4"],
   run: async (invocation) => (await load()).remove(invocation),
 });

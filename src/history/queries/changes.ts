@@ -136,7 +136,9 @@ export class ChangeList {
     const { access, scope, turns } = this.#context;
     const hidden = new Set<string>();
     for (const { path, zxid, before, after } of changes) {
-      if ([before, after].some((znode) => znode && !access.mayRead(path, znode.acl, zxid))) hidden.add(path);
+      const isDenied = [before, after].some((znode) => znode && !access.mayRead(path, znode.acl, zxid));
+      // A change also shows the state before it, which a rule that ends in the same txn has hidden.
+      if (isDenied || !access.covers(path, zxid - 1)) hidden.add(path);
     }
     const visible: HistoricalChange[] = [];
     for (const change of changes) {

@@ -7,30 +7,31 @@ import type { Zxid } from "../../protocol/zxid.ts";
 import { type HistoricalChange, type HistoricalZnode, isInScope, type Scope } from "../history-types.ts";
 import { aclChangesAfter } from "../replay/acl-changes.ts";
 import type { Archive } from "../replay/archive.ts";
+import type { GrantedHistory } from "./granted-history.ts";
 
 /** Applies a viewer's {@link ReadPolicy} to one query, with the ACLs that the logs have for its scope. */
 export class HistoricalAccess {
   readonly #viewer: ReadPolicy | undefined;
-  readonly #isGranted: boolean;
+  readonly #grant: GrantedHistory | undefined;
   readonly #later = new LastAcls();
 
-  private constructor(viewer: ReadPolicy | undefined, isGranted: boolean) {
+  private constructor(viewer: ReadPolicy | undefined, grant: GrantedHistory | undefined) {
     this.#viewer = viewer;
-    this.#isGranted = isGranted;
+    this.#grant = grant;
   }
 
   /**
    * Prepares for queries from `from` onwards. Without a viewer, everything may be read.
-   * @param isGranted whether the viewer has only the history that rules grant it
+   * @param grant present if the viewer has only the history that rules grant it
    */
   static async of(
     viewer: ReadPolicy | undefined,
     archive: Archive,
     scope: Scope,
     from: Zxid,
-    isGranted = false,
+    grant?: GrantedHistory,
   ): Promise<HistoricalAccess> {
-    const access = new HistoricalAccess(viewer, isGranted);
+    const access = new HistoricalAccess(viewer, grant);
     if (viewer === undefined) return access;
     for await (const change of aclChangesAfter(archive, from)) {
       // An ACL that allows reading matters only after one that does not. Leaving it out saves memory.
@@ -40,12 +41,16 @@ export class HistoricalAccess {
     return access;
   }
 
+  /** Whether the viewer's history of a path goes back to the state after this txn. */
+  covers(path: string, zxid: number): boolean {
+    return this.#grant?.covers(path, zxid) ?? true;
+  }
+
   /** Whether the ACLs and the rules let the viewer read a znode that had this ACL at `zxid`. */
   mayRead(path: string, acl: readonly ACL[] | null, zxid: Zxid): boolean {
     const viewer = this.#viewer;
     if (viewer === undefined) return true;
-    // A part of the scope may have a newer rule of its own, and a grant may end while the query runs.
-    if (this.#isGranted && zxid < (viewer.historyStart(path) ?? Infinity)) return false;
+    if (!this.covers(path, zxid)) return false;
     return viewer.mayRead(path, acl, zxid, this.#later) && !viewer.isHiddenByAncestor(path);
   }
 

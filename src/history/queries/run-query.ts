@@ -20,7 +20,7 @@ import { heldFor } from "../replay/replay.ts";
 import { ChangeList } from "./changes.ts";
 import { checkQuery } from "./check-query.ts";
 import { type Focus, focusOnOperation } from "./focus.ts";
-import { grantedStart, rejectBefore } from "./granted-history.ts";
+import { GrantedHistory } from "./granted-history.ts";
 import { HistoricalAccess } from "./historical-access.ts";
 import { widerPathOf } from "./logged-operation.ts";
 import { changedByOthers, operationOf } from "./operation.ts";
@@ -71,13 +71,12 @@ export async function* runQuery(provided: HistoryQuery, options: QueryOptions): 
   } = options;
   viewer?.countRequest("history", path);
   if (viewer?.rulesAllow(path) === false) throw new HistoryError("NOAUTH", deniedByRule(path));
-  const start = viewer && isGranted ? grantedStart(viewer, path) : ZXID_ZERO;
+  const grant = viewer && isGranted ? new GrantedHistory(viewer, path) : undefined;
   const archive = await reader.open(Math.floor(bytesMax / COPIES[queryType]));
   const notes: string[] = [];
   const scope: Scope = { path, depth: depth < 0 ? Infinity : depth };
   let { from, to } = await rangeOf(query, scope, archive, nowMs, notes);
-  if (queryType === "changes") from = Math.max(from, start) as Zxid;
-  rejectBefore(start, Math.min(from, to), path);
+  grant?.rejectBefore(to);
   let focus: Focus | undefined;
   const planNotes: HistoryLine[] = [];
   if (query.zxid !== undefined) {
@@ -86,7 +85,7 @@ export async function* runQuery(provided: HistoryQuery, options: QueryOptions): 
     const operationPath = changed && widerPathOf(changed, scope);
     if (operationPath !== undefined) {
       const needsAdministrator =
-        (isGranted && viewer?.historyStart(operationPath) === undefined) || undefined;
+        (isGranted && viewer?.access.historyStart(operationPath) === undefined) || undefined;
       const step = needsAdministrator ? "ask an administrator to undo" : "undo";
       const text = `The plan reverts only a part of the operation. To revert all of it, ${step} ${zxidText(to)} for the subtree ${operationPath}`;
       planNotes.push({
@@ -106,13 +105,17 @@ export async function* runQuery(provided: HistoryQuery, options: QueryOptions): 
     }
     from = (first - 1) as Zxid;
     to = last;
-    rejectBefore(start, from, path);
     const shared = await changedByOthers(archive, operation);
     if (changed?.areSubtrees && [...shared].some((each) => isInScope(scope, each)))
       planNotes.push({ type: "note", text: SHARED_NOTE });
     focus = changed && focusOnOperation(scope, changed, changed.areSubtrees ? new Set() : shared);
   }
-  const access = await HistoricalAccess.of(viewer, archive, scope, Math.min(from, to) as Zxid, isGranted);
+  if (grant !== undefined) {
+    await grant.loadEndedRules(archive, Math.min(from, to) as Zxid);
+    if (queryType === "changes") from = Math.max(from, grant.start) as Zxid;
+    grant.rejectBefore(Math.min(from, to));
+  }
+  const access = await HistoricalAccess.of(viewer, archive, scope, Math.min(from, to) as Zxid, grant);
   const context: QueryContext = {
     archive,
     scope,

@@ -1,6 +1,7 @@
 // What a rule with history= gives a team, and what it must not.
 import { describe, expect, test } from "vitest";
-import { digestAcl, parseAcl } from "../../../src/client/index.ts";
+import { digestAcl, op, parseAcl } from "../../../src/client/index.ts";
+import { RULES_PATH } from "../../../src/protocol/rules.ts";
 import { directoryWith } from "../../support/cli/directories.ts";
 import { runMenagerie } from "../../support/cli/run-menagerie.ts";
 import {
@@ -218,32 +219,72 @@ test("a team's undo asks only if it opens a znode", async () => {
   expect(String(Buffer.from((await ann.get("/teams/a/app/db")).data!))).toBe("first");
 });
 
-test.each([
-  ["/teams/a/inner block", "remove 4", true],
-  [`/teams/a/inner read=${ANN}`, "remove 4", true],
-  ["/teams/a/inner block", `replace 4 subtree /teams/a/inner write=${ANN}`, true],
-  ["/teams/a/inner block", `replace 4 subtree /teams/a/inner read=${ANN}`, false],
-  ["/teams/a/inner block --report-only", "remove 4", false],
-  [`/teams/a/inner write=${ANN}`, "remove 4", false],
-  ["/other block", "remove 4", false],
-  ["/teams/a/inner block", "remove 4 2", false],
-  ["/other block", "remove 0", false],
-])("after `rule add subtree %s`, `rule %s` needs --force: %s", async (rule, change, opensHistory) => {
-  const { administer, as } = await teams();
-  await administer(`rule add subtree ${rule}`);
-  const { code, err } = await as("root", `rule ${change}`);
-  expect([code, /rule 4 also hides earlier values.*clients of rule 2\./.test(err)]).toEqual([
-    Number(opensHistory),
-    opensHistory,
-  ]);
-  if (opensHistory) await administer(`rule ${change} --force`);
+type Teams = Awaited<ReturnType<typeof teams>>;
+const INNER = "/teams/a/inner";
+const RULE_4 = `${RULES_PATH}/rule-0000000004`;
+const command = (line: string) => (server: Teams) => server.administer(line);
+
+/** The ways in which rule 4 can end, after its subtree has been emptied. */
+const ENDS: [string, (server: Teams) => unknown][] = [
+  ["has been removed", command("rule remove 4")],
+  ["has been replaced", command(`rule replace 4 subtree ${INNER} write=${ANN}`)],
+  ["has been deleted by a plain client", ({ root }) => root.delete(RULE_4)],
+  ["has expired", ({ advanceClock }) => advanceClock(61_000)],
+];
+
+/** Rule 4 hides a part of Ann's subtree from her, while a secret is stored there. */
+async function withHiddenPart(effect = `read=${BOB} --force`) {
+  const server = await teams();
+  const { administer, root, ann, now } = server;
+  await ann.create("/teams/a/db", { data: "own-before" });
+  await ann.delete("/teams/a/db");
+  await administer(`rule add subtree ${INNER} ${effect} --expires 1m`);
+  await root.create(`${INNER}/private-name`, { data: "s3cr3t", parents: true });
+  return { ...server, at: await now() };
+}
+
+describe("a team gets nothing that a rule has hidden", () => {
+  async function expectHidden({ as, at }: Teams & { at: string }): Promise<void> {
+    for (const scope of [INNER, "/teams/a"])
+      expect(await everythingIn(scope, at, (line) => as("ann", line))).not.toMatch(/s3cr3t|private-name/);
+    expect((await as("root", `history ${INNER} -R`)).out).toContain("s3cr3t");
+    expect((await as("ann", "history /teams/a -R")).out).toContain("own-before");
+  }
+
+  test.each(ENDS)("after it %s", async (_, end) => {
+    const server = await withHiddenPart();
+    await server.root.delete(`${INNER}/private-name`);
+    await end(server);
+    await expectHidden(server);
+  });
+
+  test("after a txn has deleted both the rule and the znode, and sees the later changes", async () => {
+    const server = await withHiddenPart("block");
+    await server.root.multi([op.delete(`${INNER}/private-name`), op.delete(RULE_4)]);
+    await server.ann.create(`${INNER}/own`, { data: "own-value" });
+    await expectHidden(server);
+    expect((await server.as("ann", `history ${INNER} -R`)).out).toContain("own-value");
+  });
+
+  test("if its grant is newer than the rule", async () => {
+    const server = await withHiddenPart();
+    await server.root.delete(`${INNER}/private-name`);
+    await server.administer(`rule add subtree ${INNER} history=${ANN}`);
+    await server.administer("rule remove 4");
+    await expectHidden(server);
+  });
 });
 
-test("the dashboard does not remove a rule that hides earlier values from a team", async () => {
-  const { administer, page } = await teams();
-  await administer("rule add subtree /teams/a/inner block");
-  const operator = page();
-  await operator.signIn({ user: "root", password: "pw" });
-  await expect(operator.call("removeRule", { id: "4" })).rejects.toThrow("also hides earlier values");
-  expect((await administer("rule list")).out).toContain("/teams/a/inner block");
+test.each([
+  `subtree /teams/a write=${ANN}`,
+  "subtree /teams/a block --report-only",
+  "subtree /teams/b block",
+  "identity sasl:other block",
+])("a team keeps its history after the end of `%s`", async (rule) => {
+  const { as, administer, ann } = await teams();
+  await administer(`rule add ${rule}`);
+  await ann.create("/teams/a/db", { data: "first" });
+  await ann.delete("/teams/a/db");
+  await administer("rule remove 4");
+  expect(await as("ann", "undo /teams/a/db --yes")).toMatchObject({ code: 0 });
 });

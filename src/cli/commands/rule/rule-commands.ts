@@ -75,7 +75,7 @@ function store(invocation: RuleInvocation, words: readonly string[], replacedId?
     if (!reportOnly) requireConsent(lockedOut, flags);
     const expires = flags.expires === undefined ? old?.expires : Math.round(wallMs() + flags.expires * 1000);
     const comment = flags.comment ?? old?.comment;
-    const id = await addRule(client, { rule: text, reportOnly, expires, comment }, old, flags.force);
+    const id = await addRule(client, { rule: text, reportOnly, expires, comment }, old);
     const result = await added(sessions, flags, id, old);
     return { ...result, warnings: [...(reportOnly ? lockedOut : []), ...(result.warnings ?? [])] };
   });
@@ -143,7 +143,7 @@ function authorityLines([report]: readonly RulesReport[]): string[] {
 /** `menagerie rule remove`. */
 export function remove(invocation: RuleInvocation): Promise<number> {
   return run(invocation, async (sessions) => {
-    const removed = await removeRules(sessions.clients[0]!, invocation.args, invocation.flags.force);
+    const removed = await removeRules(sessions.clients[0]!, invocation.args);
     // Once each member has answered, none of them enforces the rules any more.
     await reportsOf(sessions);
     return {

@@ -138,7 +138,7 @@ export class ClientAccess {
     return this.#historyGrants;
   }
 
-  /** The txn at which the history that the rules grant this client begins for a path. Undefined if they grant none. */
+  /** The txn at which the present rules let this client's history of a path begin. Undefined if they grant none. */
   historyStart(path: string): Zxid | undefined {
     const grants = this.historyGrants.filter(({ name }) => isInSubtree(path, name));
     if (grants.length === 0) return undefined;

@@ -135,6 +135,6 @@ function activeRule(rule: Rule, id: string, znode: RuleZnode | undefined, index:
 }
 
 /** The subtrees that a restriction governs. Whoever may set a subtree's quota can stop all writes to it. */
-export function topsOf({ name }: ActiveRule): string[] {
+export function topsOf({ name }: Pick<Rule, "name">): string[] {
   return name === "/" ? [name] : [name, QUOTA_PATH + name];
 }

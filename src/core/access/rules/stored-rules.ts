@@ -82,6 +82,11 @@ export function decodeRule(data: Uint8Array | null): Content {
   }
 }
 
+/** Whether a stored rule hides a subtree for as long as it lasts, with `read=` or `block`. */
+export function restrictsReads({ rule, stored }: Content): boolean {
+  return rule?.readers !== undefined && stored?.reportOnly !== true;
+}
+
 /** Whether a txn may change the rules, or who the administrators are. */
 export function concernsRules(body: TxnBody): boolean {
   if (body.type === OpCode.multi) return body.txns.some(concernsRules);

@@ -70,10 +70,5 @@ export default {
       const { id } = await asSuper(t, ADD);
       expect(await asSuper(t, `rule remove ${id}`)).toMatchObject({ removed: [id] });
     },
-    async "--force"(t) {
-      await asSuper(t, `rule add subtree ${t.path}/granted history=sasl:a`);
-      const { id } = await asSuper(t, `rule add subtree ${t.path}/granted/inner block`);
-      expect(await asSuper(t, `rule remove ${id} --force`)).toMatchObject({ removed: [id] });
-    },
   },
 } satisfies FlagCases;

@@ -118,17 +118,12 @@ test("replace changes a rule in one txn, and keeps its mode, expiry and comment"
   expect((await rule("replace", old.id, text)).err).toContain(`There is no rule ${old.id}`);
 });
 
-test("replace warns only of new clients, and refuses to open history that the old rule hides", async () => {
+test("replace warns only of new clients", async () => {
   const replaced = async (id: string, text: string) =>
     JSON.parse((await rule("replace", id, text, "--json")).out);
-  await rule("add", "subtree /past history=sasl:a");
   const first = JSON.parse((await rule("add", "subtree /past read=sasl:a", "--json")).out);
   const second = await replaced(first.id, "subtree /past read=sasl:a read=sasl:b");
   expect(second.warnings.join().match(/admits sasl:\w/g)).toEqual(["admits sasl:b"]);
-  expect(await rule("replace", second.id, "subtree /past write=sasl:a")).toMatchObject({
-    code: 1,
-    err: expect.stringContaining("also hides earlier values"),
-  });
 });
 
 test("list shows each kind of rule", async () => {
