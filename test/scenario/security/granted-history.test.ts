@@ -275,6 +275,29 @@ describe("a team gets nothing that a rule has hidden", () => {
   });
 });
 
+test.each(ENDS)(
+  "the feed and the Live page replay nothing that a rule has hidden, after it %s",
+  async (_, end) => {
+    const server = await withHiddenPart();
+    const { root, ann, page } = server;
+    await ann.create("/teams/a/login", { acl: parseAcl("auth::cdrwa") });
+    const caller = page();
+    await caller.signIn({ user: "ann", password: "pw", path: "/teams/a/login" });
+    const { cursor } = await caller.call("changes", {});
+    await storeAndRemove(root, `${INNER}/db`);
+    await end(server);
+    expect(await firstEvent(ann, `${INNER}/db`)).toMatchObject({ kind: "reset" });
+    expect(await firstEvent(root, `${INNER}/db`)).toMatchObject({ kind: "created" });
+    await ann.create(`${INNER}/own`);
+    expect(await firstEvent(ann, `${INNER}/own`)).toMatchObject({ kind: "created" });
+    const live = await caller.call("changes", { after: cursor });
+    const paths = live.changes.map(({ path }) => path).filter((path) => path !== RULES_PATH);
+    expect([paths, live.hasGap]).toEqual([[`${INNER}/own`], true]);
+    await server.administer("rule add identity sasl:other block");
+    expect(await caller.call("changes", { after: live.cursor })).toMatchObject({ hasGap: false });
+  },
+);
+
 test.each([
   `subtree /teams/a write=${ANN}`,
   "subtree /teams/a block --report-only",

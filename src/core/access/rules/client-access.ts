@@ -142,14 +142,14 @@ export class ClientAccess {
   historyStart(path: string): Zxid | undefined {
     const grants = this.historyGrants.filter(({ name }) => isInSubtree(path, name));
     if (grants.length === 0) return undefined;
-    return Math.max(Math.min(...grants.map(createdAt)), this.admittedSince(path)) as Zxid;
+    return Math.max(Math.min(...grants.map(createdAt)), this.#admittedSince(path)) as Zxid;
   }
 
   /**
    * The txn of the newest `read=` rule that covers a path, or zero. A path changes hands through such a rule, so its next
    * owner must get no value from before it.
    */
-  admittedSince(path: string): Zxid {
+  #admittedSince(path: string): Zxid {
     if (!this.set.deniesReads) return ZXID_ZERO;
     this.#readRules ??= this.set.indexOf(
       this.set.restrictions.filter(({ readers, isReportOnly }) => readers !== undefined && !isReportOnly),
