@@ -13,6 +13,7 @@ import { ReaderTurns } from "../../../../src/server/feed/reader-turns.ts";
 import { SILENT_LOG } from "../../../../src/server/start-server.ts";
 import { zk } from "../../../support/core/core-client.ts";
 import { CoreHarness } from "../../../support/core/core-harness.ts";
+import { ADMIN_ACL, becomeAdministrator, storeRule } from "../../../support/core/rule-fixture.ts";
 import { range, zx } from "../../../support/data/storage.ts";
 import { HeldCalls, hasSettled } from "../../../support/held-calls.ts";
 import { ManualTimer } from "../../../support/manual-timer.ts";
@@ -192,6 +193,53 @@ test("the state begins again whenever the rules hide other subtrees", async () =
     hidden.mockReturnValue(paths);
     expect([await next(reader), await next(reader)]).toEqual(["reset,znode", "znode"]);
   }
+});
+
+describe("a reader that pauses", () => {
+  async function paused(ids?: Subscriber["ids"]) {
+    const { open, next, client, server } = serving();
+    const admin = becomeAdministrator(client);
+    const earlier = storeRule(admin, "subtree /other block");
+    const reader = open("now", ids);
+    await next(reader);
+    const storeSecret = () => {
+      zk.created(admin, "/top/a/secret");
+      zk.delete(admin, "/top/a/secret");
+    };
+    return { admin, server, earlier, storeSecret, resume: () => next(reader) };
+  }
+
+  test("gets nothing that a rule has hidden until its removal", async () => {
+    const { admin, storeSecret, resume } = await paused();
+    const rule = storeRule(admin, "subtree /top/a block");
+    storeSecret();
+    zk.delete(admin, rule);
+    expect(await resume()).toMatch(/^reset,/);
+  });
+
+  test("gets nothing that a rule has hidden until its expiry", async () => {
+    const { admin, server, storeSecret, resume } = await paused();
+    storeRule(admin, "subtree /top/a block", { expires: server.harness.now.wallMs + 1000 });
+    storeSecret();
+    server.harness.advance(1000);
+    expect(await resume()).toMatch(/^reset,/);
+  });
+
+  test("continues if it is an administrator", async () => {
+    const { admin, storeSecret, resume } = await paused(() => [ADMIN_ACL[0]!.id]);
+    const rule = storeRule(admin, "subtree /top/a block");
+    storeSecret();
+    zk.delete(admin, rule);
+    expect(await resume()).toBe("created,deleted");
+  });
+
+  test("continues if a rule for another subtree has been replaced", async () => {
+    const { admin, earlier, storeSecret, resume } = await paused();
+    storeSecret();
+    storeRule(admin, "subtree /other read=nobody");
+    zk.delete(admin, earlier);
+    expect(await resume()).toBe("created,deleted");
+  });
 });
 
 test("many changes share one delayed wake", () => {
