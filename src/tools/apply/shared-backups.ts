@@ -1,5 +1,6 @@
 import { randomUUID } from "node:crypto";
 import { isLoopback } from "../../base/hosts.ts";
+import { peerTypeIn } from "../../core/quorum/membership.ts";
 import { RolloutStoppedError } from "../rollout/rolling-change.ts";
 import type { Deployment, ProbeStep } from "./deployment.ts";
 import { type HostState, tagged } from "./host-state.ts";
@@ -7,15 +8,20 @@ import { type HostState, tagged } from "./host-state.ts";
 /**
  * Each leader stores the backups on its own host, so a restore from a directory that is not shared returns old data.
  * One host writes a probe file there, and the others look for it. A host that cannot use the location is not judged:
- * the plan warns of it, and a share that is down must not hold up a revocation.
+ * the plan warns of it, and a share that is down must not hold up a revocation. Nor is an observer, which takes no
+ * backups, unless this run makes it a voter.
  *
  * @throws RolloutStoppedError
  */
 export async function requireSharedBackups(deployment: Deployment): Promise<void> {
   const settingOf = (host: HostState, key: string): string =>
     deployment.files.settingsOf(host).get(key) ?? "";
+  const { membership } = deployment;
+  const mayLead = (host: HostState): boolean =>
+    membership === undefined || deployment.isJoining(host) || peerTypeIn(membership, host.id) !== "observer";
   const hosts = deployment.hosts.filter(
     (host) =>
+      mayLead(host) &&
       !isLoopback(host.name) &&
       settingOf(host, "backup.to").startsWith("/") &&
       !/^0+\D*$/.test(settingOf(host, "backup.interval")),

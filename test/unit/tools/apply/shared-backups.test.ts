@@ -1,6 +1,8 @@
 import { mkdirSync, readdirSync, rmSync, symlinkSync } from "node:fs";
-import { describe, expect, test } from "vitest";
-import { fakeHosts } from "../../../support/cli/fake-hosts.ts";
+import { describe, expect, test, vi } from "vitest";
+import { membershipIn } from "../../../../src/monitor/server-state.ts";
+import { Deployment } from "../../../../src/tools/apply/deployment.ts";
+import { fakeHosts, installedHosts } from "../../../support/cli/fake-hosts.ts";
 import { scriptHost } from "../../../support/cli/script-host.ts";
 
 test("apply changes nothing if a host does not see the probe of another", async () => {
@@ -29,6 +31,26 @@ test.each(["backup.to=s3://bucket/zk", "backup.to=", "backup.interval=0"])(
     expect((await apply()).code).toBe(0);
   },
 );
+
+test.each([
+  ["participant", false, true],
+  ["observer", false, false],
+  ["observer", true, true],
+])("a %s without the share (joining: %s) stops apply: %s", async (role, isJoining, stops) => {
+  const { hosts, apply } = await installedHosts();
+  hosts[0].output["write-probe"] = ["probe: written"];
+  hosts[2].output["find-probe"] = ["probe: missing"];
+  const lines = hosts.map(({ id, name }) => `server.${id}=${name}:2888:3888${id === 3 ? `:${role}` : ""}`);
+  const { survey } = Deployment.prototype;
+  vi.spyOn(Deployment.prototype, "survey").mockImplementation(async function (this: Deployment) {
+    await survey.call(this);
+    this.membership = membershipIn(`${lines.join("\n")}\nversion=2`);
+  });
+  vi.spyOn(Deployment.prototype, "isJoining").mockImplementation(({ id }) => isJoining && id === 3);
+  expect(await apply("--dry-run")).toMatchObject(
+    stops ? { code: 1, err: expect.stringContaining("zk3.invalid does not see") } : { code: 0, err: "" },
+  );
+});
 
 describe.skipIf(process.platform === "win32")("the host script", () => {
   test.each([
