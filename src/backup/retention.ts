@@ -93,7 +93,7 @@ async function removeSeries(
     }
   }
   if (denial === undefined) return ordered;
-  const stored = new Set((await store.list()).map(({ name }) => name));
+  const stored = new Set(await store.names());
   const removed = ordered.filter((name) => !stored.has(name));
   warn(`Old backups that could not be removed yet: ${ordered.length - removed.length}. ${denial.message}`);
   return removed;

@@ -19,12 +19,14 @@ import type { BackupStore } from "./store.ts";
 export function directoryStore(disk: Disk, directory: string): BackupStore {
   const where = (name: string) => pathIn(directory, name);
   const removed = (name: string) => damaged("missing", where(name), "another process has removed it");
+  const names = async () => (await namesIn(disk, directory)).filter(isPartName);
   return {
     location: directory,
     where,
+    names,
     async list() {
-      const names = (await namesIn(disk, directory)).filter(isPartName);
-      return Promise.all(names.map(async (name) => ({ name, bytes: (await disk.size(where(name))) ?? 0 })));
+      const measure = async (name: string) => ({ name, bytes: (await disk.size(where(name))) ?? 0 });
+      return Promise.all((await names()).map(measure));
     },
     async *read(name, bytesMax = Number.POSITIVE_INFINITY) {
       const reader = await disk.openRead(where(name)).catch((error) => {

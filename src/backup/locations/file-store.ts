@@ -51,6 +51,10 @@ export class FileStore implements BackupStore {
     return readIndex(reader, this.location).finally(() => reader.close());
   }
 
+  async names(): Promise<string[]> {
+    return (await this.list()).map(({ name }) => name);
+  }
+
   async *read(name: string, bytesMax = Number.POSITIVE_INFINITY): Chunks {
     const reader = await this.#disk.openRead(this.location);
     try {

@@ -59,6 +59,10 @@ export class S3Store implements BackupStore {
     return parts;
   }
 
+  async names(): Promise<string[]> {
+    return (await this.list()).map(({ name }) => name);
+  }
+
   async *read(name: string, bytesMax?: number): Chunks {
     if (bytesMax === 0) return;
     const get = (input: object) => this.#call("getObject", { Key: this.#prefix + name, ...input });

@@ -14,6 +14,8 @@ export interface BackupStore {
   where(name: string): string;
   /** The parts in any order. A location that does not exist yet has none. */
   list(): Promise<StoredPart[]>;
+  /** The names of {@link list}. In a directory, they cost one call instead of one for each part. */
+  names(): Promise<string[]>;
   /** Yields a part, or only its first `bytesMax` bytes. @throws BackupRejectedError if it is `missing` or `archived` */
   read(name: string, bytesMax?: number): Chunks;
   /** Adds a part durably. If `chunks` throws or the process dies, the part is either complete or absent. */

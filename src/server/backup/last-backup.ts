@@ -25,7 +25,7 @@ export class LastBackup {
   /** Pruning removes a backup only after a later one is stored, so a location with neither has lost its files. */
   async hasVanished(store: BackupStore): Promise<boolean> {
     const last = await this.nameIn(store);
-    return last !== undefined && (await store.list()).every(({ name }) => name < last);
+    return last !== undefined && (await store.names()).every((name) => name < last);
   }
 
   /** The recorded backup, if it is of this location. */

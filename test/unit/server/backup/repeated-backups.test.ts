@@ -125,7 +125,7 @@ test.each([
   await disk.makeDirectory("/data");
   const store = override(directoryStore(disk, "/my backups"), {
     location: "/my backups",
-    list: async () => names.map((name) => ({ name })),
+    names: async () => names,
   });
   const last = new LastBackup(disk, "/data");
   await last.record(store, "2");
@@ -179,4 +179,30 @@ describe("the commands for backups", () => {
     await snapshot();
     expect(release).toHaveBeenCalledTimes(2);
   });
+});
+
+test("a voter finds the newest series without a call for each part", async () => {
+  const [clock, disk] = [new VirtualClock(), newDisk()];
+  await disk.makeDirectory("/data");
+  for (const part of [0, 1, 2])
+    disk.put(`/backups/00000001-000000ff-0000000${part}-aaaaaaaa.zkbackup`, Buffer.of());
+  const size = vi.spyOn(disk, "size");
+  const gauges: Record<string, () => number> = {};
+  const stop = startBackupSchedule(
+    partsWithHistory({
+      config: {
+        backup: { location: "/backups", intervalMs: INTERVAL_MS },
+        files: { dataDir: "/data" },
+        ensemble: { isDistributed: true },
+      },
+      ports: { clock, timer: clock, disk, rng: createPrng(1), log: SILENT_LOG },
+      metrics: { registry: { registerGauges: (added: object) => Object.assign(gauges, added) } },
+      view: { isServing: () => true, serverState: () => "follower", quorum: () => null },
+      waits: { isOverloaded: false },
+    }),
+  );
+  onTestFinished(stop);
+  for (let minute = 0; minute < 7; minute++) await clock.advance(60_000);
+  expect(gauges.backup_newest_series!()).toBe(0xff);
+  expect(size.mock.calls.filter(([path]) => path.endsWith(".zkbackup"))).toEqual([]);
 });
