@@ -14,6 +14,11 @@ export const FLAG_VARIABLES: readonly string[] = [
   "_JAVA_OPTIONS",
 ];
 
+const QUOTED = /(["'])((?:\\[\r\n]\s*|\\[^\r\n]|(?!\1)[^\\\r\n])*)\1?/g;
+/** A comment or a word of an `@FILE`. */
+const FILE_WORD = new RegExp(String.raw`#.*|(?:${QUOTED.source}|[^\s#"'])+`, "g");
+const ESCAPES: Readonly<Record<string, string>> = { n: "\n", r: "\r", t: "\t", f: "\f" };
+
 /** The flags that Apache's scripts put on the command line. Later flags override earlier ones. */
 export function scriptFlagsOf({
   SERVER_JVMFLAGS,
@@ -59,7 +64,17 @@ function expanded(flag: string): string[] {
   if (bytes === undefined) return [flag];
   const text = decodeText(bytes);
   parseFile(file, () => rejectZeros(text));
+  if (flag.startsWith("@")) return splitArgumentFile(text);
   return splitQuoted(text.replace(/("[^"]*"|'[^']*')|#.*/g, "$1"));
+}
+
+/** The rules of Java's launcher: a quote ends with its line, unless a backslash continues that, and it has escapes. */
+function splitArgumentFile(text: string): string[] {
+  const unescaped = (quoted: string): string =>
+    quoted.replace(/\\(?:[\r\n]\s*|(.))/gs, (_, character = "") => ESCAPES[character] ?? character);
+  return (text.match(FILE_WORD) ?? [])
+    .filter((word) => !word.startsWith("#"))
+    .map((word) => word.replace(QUOTED, (_, _quote, quoted) => unescaped(quoted)));
 }
 
 /** Unlike the scripts, the JVM keeps quoted blanks and removes the quotes. */

@@ -39,6 +39,20 @@ test("flags have the JVM's order of precedence, with those of each file in its p
   expect(flags).toEqual([..."abcdef", "g #", "h"]);
 });
 
+// The expected values are those of OpenJDK 25.
+test.each([
+  ["# don't\n-Da='b c#' # d", ["-Da=b c#"]],
+  ['-Da="x:\\\n    y" -Db="x\\\r\n  y"\r\n', ["-Da=x:y", "-Db=xy"]],
+  [
+    String.raw`-Da="say \"a b\" c" "-Db=a\\b\tc\q" -Dc=C:\new`,
+    ['-Da=say "a b" c', "-Db=a\\b\tcq", "-Dc=C:\\new"],
+  ],
+  ["-Da=o'brien\n-Db=x\n-Dc='d e'", ["-Da=obrien", "-Db=x", "-Dc=d e"]],
+  [`-Da="" -Db="it's" -Dc="open\r\n`, ["-Da=", "-Db=it's", "-Dc=open"]],
+])("the @FILE %j has the flags that Java reads", (options, flags) => {
+  expect(jvmFlagsOf({ JVMFLAGS: `@${join(directoryWith({ options }), "options")}` })).toEqual(flags);
+});
+
 const { PATH } = process.env;
 
 test.each([
