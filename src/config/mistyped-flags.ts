@@ -6,7 +6,7 @@ import { asksForProtection } from "./protections.ts";
 /** The forms of the options of Java 8 and later, other than system properties. */
 const JVM_OPTIONS = [
   /^(-X(?!(mx|ms|mn|ss)\w*-D)|@|$)/,
-  /^--[a-z][a-z-]*(=|$)/,
+  /^--[a-z][a-z@-]*(=|$)/,
   /^-(agentlib|agentpath|javaagent|splash):/,
   /^-(verbose|ea|da|(en|dis)ableassertions)(:|$)/,
   /^-(server|client|zero|minimal|dcevm|d32|d64|esa|dsa|(en|dis)ablesystemassertions|showversion|cp|classpath|p)$/,
@@ -16,6 +16,9 @@ const JVM_OPTIONS = [
 /** The options whose value is the next word. */
 const TAKES_NEXT_WORD =
   /^(-(cp|classpath|p)|--((class|module|upgrade-module)-path|add-\w+|(limit|patch)-modules?|enable-native-access))$/;
+
+/** The flags whose value may be any text, including another flag: a property, an agent's options, and a command. */
+const TAKES_ANY_TEXT = /^-(D|(agentlib|agentpath|javaagent):[^=]*=|XX:On(OutOfMemory)?Error=)/;
 
 const NAME = String.raw`(?:zookeeper|jute|java|javax)\.[\w.-]+`;
 /** A property that follows another flag without a blank. */
@@ -42,17 +45,17 @@ export function checkFlags(all: readonly string[]): CheckedFlags {
   for (const [at, word] of all.entries()) {
     const [, joined, value = ""] = JOINED_PROPERTY.exec(word) ?? [];
     const [, beforeColon, afterColon = ""] = COLON_PROPERTY.exec(word) ?? [];
-    const isProperty = word.startsWith("-D");
+    const takesAnyText = TAKES_ANY_TEXT.test(word);
     const isOption = JVM_OPTIONS.some((form) => form.test(word));
     if (beforeColon !== undefined && asksForProtection(beforeColon, afterColon))
       reasons.add(
         `-D${beforeColon} among the JVM flags has a colon in place of =, so it would have no effect`,
       );
-    else if (isProperty && joined !== undefined && asksForProtection(joined, value))
+    else if (takesAnyText && joined !== undefined && asksForProtection(joined, value))
       reasons.add(`-D${joined} among the JVM flags has no blank before it, so it would have no effect`);
-    else if (isProperty || (isOption && joined === undefined)) {
+    else if (takesAnyText || (isOption && joined === undefined)) {
       words.push(word);
-      place = `the word after ${showHidden(word.split(/[=:]/)[0]!)}`;
+      place = `the word after ${showHidden(/^(-XX:)?[^=:]*/.exec(word)![0])}`;
     } else if (TAKES_NEXT_WORD.test(all[at - 1] ?? "")) words.push(word);
     else {
       // After a blank in a value, even a word that looks like a name may be a part of that value.

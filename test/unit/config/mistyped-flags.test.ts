@@ -25,6 +25,9 @@ test.each([
   [`-Dfile.encoding=UTF-8-D${LOGIN}=true`, `-D${LOGIN}`],
   ["\u2013Djava.security.auth.login.config=/jaas", "\u2013Djava.security.auth.login.config"],
   ["--add-opens a/b=ALL-UNNAMED stray", "the word after --add-opens"],
+  ["-XX:OnOutOfMemoryError='kill -9 %p'", "the word after -XX:OnOutOfMemoryError"],
+  [`-javaagent:/jmx.jar=7070:/jmx.yml-D${LOGIN}=true`, `-D${LOGIN}`],
+  ["-XX:MaxGCPauseMillis=20-Dzookeeper.snapCount=5", "the first word"],
   ["stray -Xmx1g", "the first word"],
 ])("%j stops the start, which names %j", (flags, name) => {
   expect(() => load(flags)).toThrow(`${name} among the JVM flags`);
@@ -41,6 +44,7 @@ test.each([
   `${PASSWORD}:s3cr3t`,
   `-D${PASSWORD}:s3cr3t`,
   "-Xmx1g-Dssl.keyStore.password=s3cr3t",
+  "-XX:+UseG1GC-Dssl.keyStore.password:s3cr3t stray",
 ])("check and doctor refuse %j without showing the password", async (SERVER_JVMFLAGS) => {
   const file = join(directoryWith({ "zoo.cfg": `dataDir=${directoryWith()}\nclientPort=1\n` }), "zoo.cfg");
   for (const command of ["check", "doctor"]) {
@@ -66,6 +70,7 @@ test.each([
   "-Xlog:gc*:file=/var/log/zk-DC1.log:time:filecount=5 -XX:OnOutOfMemoryError=/bin/restart",
   "-javaagent:/opt/jmx.jar=7070:/etc/zookeeper.yml -agentlib:jdwp=transport=dt_socket,server=y",
   "--add-opens java.base/java.lang=ALL-UNNAMED --add-exports=java.base/sun.nio.ch=ALL-UNNAMED",
+  "-javaagent:/agent.jar=-Djava.io.tmpdir=/x -XX:OnError=/bin/dump,-J-Djava.io.tmpdir=/x --disable-@files",
   "-cp lib/* -classpath a:b --enable-preview --illegal-access=permit",
   "-d64 -ea -da:org.apache... -esa -noverify -verbosegc -mx512M -showversion -D",
   "-Dsun.java.command=zk-Dzookeeper.log.dir=/logs @/unreadable/options",
