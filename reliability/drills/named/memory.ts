@@ -96,6 +96,7 @@ export const DRILLS: readonly Drill[] = [
       op.site.namespaces.setSendBuffers(follower, 4 * MIB);
       await op.restart(follower);
       const { pid } = server;
+      const hasShed = (): boolean => server.log().includes("its client takes no replies");
       await op.withClient(follower, async (client) => {
         await client.create("/large", { data: DATA });
         await client.create("/stuck");
@@ -105,7 +106,10 @@ export const DRILLS: readonly Drill[] = [
         // A newer Linux grows the receive buffer of a client that does not read, and that takes over 1 MB of these.
         stuck.request("/large", 80);
         let longestMs = 0;
-        for (const endMs = performance.now() + 15_000; performance.now() < endMs; await op.wait(100)) {
+        // The memory fills in steps, and their number depends on how much the clients' kernel takes.
+        const durationMs = (): number => (op.isApache || hasShed() ? 15_000 : 60_000);
+        const startMs = performance.now();
+        for (; performance.now() - startMs < durationMs(); await op.wait(100)) {
           const beganMs = performance.now();
           await client.get("/large");
           longestMs = Math.max(longestMs, performance.now() - beganMs);
@@ -115,7 +119,7 @@ export const DRILLS: readonly Drill[] = [
         op.expect(children.length === STUCK_READERS, "the stuck clients keep their sessions");
       });
       op.note(`socket buffers reached ${Math.round((container?.peakBytes ?? 0) / MIB)} MiB`);
-      op.expect(server.log().includes("its client takes no replies"), "the server closes stuck clients");
+      op.expect(hasShed(), "the server closes stuck clients");
       op.expect(server.isRunning && server.pid === pid, "the server survives");
     },
   },
