@@ -169,6 +169,7 @@ describe.each(["guide", "defaults"] as const)("behind nginx with the %s", (proxy
     await tab.answer("Preview");
     if (proxy === "defaults") return tab.see(/proxy.*too large.*client_max_body_size/);
     await tab.see("Nothing has been written yet");
+    await tab.page.getByRole("checkbox", { name: "Give those clients access" }).check();
     await tab.answer("Import");
     await tab.see("The import is complete");
     expect(value.equals((await zk.get(`${path}/large`)).data!)).toBe(true);
