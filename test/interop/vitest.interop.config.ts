@@ -22,6 +22,9 @@ const KERBEROS = ["test/interop/sasl/*.test.ts", "test/interop/ensemble/quorum-s
  */
 const LAST = ["test/interop/reliability/limits.test.ts", "test/interop/reliability/memory-cap.test.ts"];
 
+/** This file takes as long as a step may, so .ci/run has a step for each of its seeds. */
+const JOBS = ["test/interop/apply/jobs.test.ts"];
+
 const { include, exclude } = filesOf("interop");
 
 /** Each file runs several servers, so memory sets a limit where cores do not. */
@@ -44,7 +47,8 @@ export default defineConfig({
   test: {
     root,
     projects: [
-      project({ name: "interop", include, exclude: [...exclude, ...KERBEROS, ...LAST] }),
+      project({ name: "interop", include, exclude: [...exclude, ...KERBEROS, ...LAST, ...JOBS] }),
+      project({ name: "jobs", include: JOBS }),
       project({ name: "kerberos", include: KERBEROS, isolate: true }),
       project({ name: "last", include: LAST, maxWorkers: 1, sequence: { groupOrder: 1 } }),
     ],
