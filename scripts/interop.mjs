@@ -61,7 +61,8 @@ if (!installOnly) {
   const code = runTests();
   const totals = totalsOf(report);
   // Filters leave tests out on purpose; without them everything must have run.
-  const isComplete = command.args.some((arg) => !/^--(shard|reporter|project)=/.test(arg)) || totals.skipped === 0;
+  const isComplete =
+    command.args.some((arg) => !/^--(shard|reporter|project)=/.test(arg)) || totals.skipped === 0;
   if (!isComplete) console.error(`interop: ${totals.skipped} tests were skipped`);
   console.log(`interop: ${totals.passed} passed, ${totals.failed} failed`);
   process.exitCode = code === 0 && totals.failed === 0 && isComplete ? 0 : 1;
