@@ -76,14 +76,14 @@ export const BUGS_OF_DISKS: readonly KnownBug[] = [
     name: "stopped-role-appends",
     source: "ZOOKEEPER-4712, -4541, -4502",
     detectedBy: ["votes", "ack-epoch", "alive"],
-    seed: 3,
+    seed: 2,
     mutate: stoppedRoleAppends,
   },
   {
     name: "session-missing-in-snapshot",
     source: "ZOOKEEPER-3144",
     detectedBy: ["same-trees"],
-    seed: 14,
+    seed: 2,
     mutate: sessionMissingInSnapshot,
   },
   {

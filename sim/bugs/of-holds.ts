@@ -103,7 +103,7 @@ export const BUGS_OF_HOLDS: readonly KnownBug[] = [
     source: "decision 45",
     detectedBy: ["session-safety"],
     hiddenFrom: "service",
-    seed: 42,
+    seed: 4,
     mutate: answersPings,
     patch: holdsForever,
   },

@@ -72,7 +72,7 @@ export const BUGS_OF_MESSAGES: readonly KnownBug[] = [
     name: "epoch-led-twice",
     source: "S1, S12",
     detectedBy: ["one-leader"],
-    seed: 55,
+    seed: 11,
     mutate: epochLedTwice,
     patch: acceptedEpochLedAgain,
   },

@@ -23,7 +23,7 @@ export const BUGS_OF_SERVICE: readonly KnownBug[] = [
     name: "revalidates-by-itself",
     source: "S22, L4, quorum-protocol 3.12",
     detectedBy: ["session-order", "own-writes"],
-    seed: 11,
+    seed: 26,
     mutate: () => several(revalidatesByItself, outlivesLeader),
     patch: recordsNoMoves,
   },

@@ -28,7 +28,7 @@ export const BUGS_OF_SYNC: readonly KnownBug[] = [
     seed: 1,
     mutate: holeInLog,
   },
-  { name: "trunc-cuts-nothing", source: "F29, F64", detectedBy: UNCUT, seed: 1, mutate: truncCutsNothing },
+  { name: "trunc-cuts-nothing", source: "F29, F64", detectedBy: UNCUT, seed: 2, mutate: truncCutsNothing },
   {
     name: "snapshot-not-installed",
     source: "ZOOKEEPER-3642",
@@ -82,14 +82,14 @@ export const BUGS_OF_SYNC: readonly KnownBug[] = [
     name: "trunc-keeps-next",
     source: "F64",
     detectedBy: UNCUT,
-    seed: 1,
+    seed: 2,
     mutate: truncKeepsNext,
   },
   {
     name: "trunc-keeps-later-epoch",
     source: "F65",
     detectedBy: UNCUT,
-    seed: 36,
+    seed: 107,
     mutate: truncKeepsLaterEpoch,
   },
   {
