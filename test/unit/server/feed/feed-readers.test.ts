@@ -242,6 +242,36 @@ describe("a reader that pauses", () => {
   });
 });
 
+describe("a reader that waits for its first page", () => {
+  test.each([
+    ["/top/a", "before"],
+    ["/top/a", "after"],
+    ["/top", "before"],
+    ["/top", "after"],
+  ])("gets nothing that a rule for %s, added %s its opening, has hidden", async (path, added) => {
+    const { open, next, client } = serving();
+    const admin = becomeAdministrator(client);
+    const addRule = () => storeRule(admin, `subtree ${path} read=nobody`);
+    const earlier = added === "before" ? addRule() : undefined;
+    const reader = open("now");
+    const rule = earlier ?? addRule();
+    zk.created(admin, "/top/a/secret");
+    zk.delete(admin, "/top/a/secret");
+    zk.delete(admin, rule);
+    expect(await next(reader)).toMatch(/^reset,/);
+  });
+
+  test("continues under a rule that stays", async () => {
+    const { open, next, client } = serving();
+    const admin = becomeAdministrator(client);
+    storeRule(admin, "subtree /top/a read=nobody");
+    const reader = open("now");
+    zk.created(admin, "/top/a/secret");
+    zk.delete(admin, "/top/b");
+    expect(await next(reader)).toBe("deleted");
+  });
+});
+
 test("many changes share one delayed wake", () => {
   const timer = new ManualTimer();
   const turns = new ReaderTurns(timer);
