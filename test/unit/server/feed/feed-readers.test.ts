@@ -5,6 +5,7 @@ import { VirtualClock } from "../../../../sim/virtual/virtual-clock.ts";
 import { MemoryShortageError } from "../../../../src/base/working-memory.ts";
 import { ReadPolicy } from "../../../../src/core/access/read-policy.ts";
 import { FeedEndedError } from "../../../../src/protocol/feed.ts";
+import { RULES_PATH } from "../../../../src/protocol/rules.ts";
 import { CHANGES_MAX, RecentChanges } from "../../../../src/server/admin/change-feed.ts";
 import { FeedHub } from "../../../../src/server/feed/feed-hub.ts";
 import type { FeedReader, Subscriber } from "../../../../src/server/feed/feed-reader.ts";
@@ -30,6 +31,7 @@ function serving(limits: Partial<FeedLimits> = {}) {
     timer: clock,
     log: SILENT_LOG,
     readersMax: 3,
+    resumeMsMax: Number.MAX_SAFE_INTEGER,
     limits: { ...FEED_LIMITS, ...limits },
     machine: () => server.harness.machine,
     hold: holdGate(() => server.isHolding, clock),
@@ -240,6 +242,32 @@ describe("a reader that pauses", () => {
     zk.delete(admin, earlier);
     expect(await resume()).toBe("created,deleted");
   });
+});
+
+describe.each(["deleted", "created anew"])("after the rules' parent has been %s", (fate) => {
+  test.each(["pauses", "resumes"])("a reader that %s gets nothing that a rule has hidden", async (kind) => {
+    const { open, next, client, server } = serving();
+    const admin = becomeAdministrator(client);
+    const start = { zxid: zx(server.harness.lastZxid) };
+    const paused = open(start);
+    await next(paused);
+    const rule = storeRule(admin, "subtree /top/a read=nobody");
+    zk.created(admin, "/top/a/secret");
+    for (const path of ["/top/a/secret", rule, RULES_PATH]) zk.delete(admin, path);
+    if (fate === "created anew") zk.created(admin, RULES_PATH, { acl: ADMIN_ACL });
+    const reader = kind === "pauses" ? paused : open(start);
+    // A refused replay leaves the first page empty.
+    expect((await next(reader)) || (await next(reader))).toMatch(/^reset,/);
+  });
+});
+
+test("the first rule does not reset a reader of another subtree", async () => {
+  const { open, next, client } = serving();
+  const reader = open("now");
+  await next(reader);
+  storeRule(becomeAdministrator(client), "subtree /other read=nobody");
+  zk.delete(client, "/top/a");
+  expect(await next(reader)).toBe("deleted");
 });
 
 describe("a reader that waits for its first page", () => {
