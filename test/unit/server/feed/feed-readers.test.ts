@@ -261,6 +261,40 @@ describe.each(["deleted", "created anew"])("after the rules' parent has been %s"
   });
 });
 
+describe.each(["is removed", "expires"])("after a rule %s", (end) => {
+  function afterRule() {
+    const feed = serving();
+    const { harness } = feed.server;
+    const admin = becomeAdministrator(feed.client);
+    const rule = storeRule(admin, "subtree /top/a read=nobody", { expires: harness.now.wallMs + 1000 });
+    const before = { zxid: zx(harness.lastZxid) };
+    if (end === "expires") harness.advance(1000);
+    else zk.delete(admin, rule);
+    return { ...feed, harness, before };
+  }
+
+  test("a reader that was away gets the subtree that it has gained", async () => {
+    const { open, next, before } = afterRule();
+    expect(await next(open(before))).toBe("reset,znode,znode,znode,znode,ready");
+  });
+
+  test("a reader that begins or has read since then continues", async () => {
+    const { open, next, client, harness } = afterRule();
+    const fresh = open("now");
+    zk.delete(client, "/top/b");
+    const resumed = open({ zxid: zx(harness.lastZxid) });
+    zk.delete(client, "/top/c");
+    expect([await next(fresh), await next(resumed)]).toEqual(["deleted,deleted", "deleted"]);
+  });
+});
+
+test("a reader that resumes is reset while an expired rule is still stored", async () => {
+  const { open, next, client, server } = serving();
+  const { harness } = server;
+  storeRule(becomeAdministrator(client), "subtree /top/a read=nobody", { expires: harness.now.wallMs });
+  expect(await next(open({ zxid: zx(harness.lastZxid) }))).toMatch(/^reset,/);
+});
+
 test("the first rule does not reset a reader of another subtree", async () => {
   const { open, next, client } = serving();
   const reader = open("now");
