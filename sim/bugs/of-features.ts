@@ -57,7 +57,7 @@ export const BUGS_OF_FEATURES: readonly KnownBug[] = [
     ...OF_REPAIR,
     name: "damaged-log-is-cut",
     source: "F58, S27",
-    seed: 1,
+    seed: 3,
     patch: replacing(
       LogTailGatherer.prototype,
       "classify",
@@ -69,11 +69,11 @@ export const BUGS_OF_FEATURES: readonly KnownBug[] = [
     ),
   },
   { ...OF_REPAIR, name: "damaged-server-votes", seed: 3, mutate: votesWithNothing },
-  { ...OF_REPAIR, name: "damaged-server-counts", seed: 57, mutate: countsWithNothing },
+  { ...OF_REPAIR, name: "damaged-server-counts", seed: 151, mutate: countsWithNothing },
   {
     ...OF_REPAIR,
     name: "repair-drops-the-tail",
-    seed: 1,
+    seed: 2,
     patch: replacing(
       DamagedFiles.prototype,
       "repair",
