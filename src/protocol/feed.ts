@@ -53,6 +53,9 @@ export interface FeedPage {
   readonly from: string;
 }
 
+/** The reason of a `reset` begins with these words if another server may still have the changes. Clients rely on them. */
+export const CHANGES_MISSING = "This server does not have the changes";
+
 /** The server has ended a feed, or has rejected the request to open it. */
 export class FeedEndedError extends Error {
   override readonly name = "FeedEnd";

@@ -1,4 +1,4 @@
-import { FeedEndedError, type FeedPage } from "../../protocol/feed.ts";
+import { CHANGES_MISSING, FeedEndedError, type FeedPage } from "../../protocol/feed.ts";
 import type { FeedRequest } from "../../protocol/feed-wire.ts";
 import { ConnectionError } from "../errors.ts";
 import type { FeedConnection } from "./feed-connection.ts";
@@ -26,8 +26,11 @@ export async function* feedPages(
       if (++rejections >= attemptsMax(outcome.code, serverCount()))
         throw outcome instanceof FeedEndedError ? new FeedError(outcome.code, outcome.message) : outcome;
       connection.moveOn(outcome.message);
-    } else if (from !== "state" && isReset(outcome) && ++rejections < serverCount()) {
-      // A server that was synchronised by a snapshot lacks changes that the others still have.
+    } else if (from !== "state" && outcome.from === "state" && outcome.events.length === 0) {
+      // A reset follows, and its reason decides whether the position is still of use.
+    } else if (outcome.events[0]?.reason?.startsWith(CHANGES_MISSING) && ++rejections < serverCount()) {
+      // A server that was synchronised by a snapshot lacks changes that the others still have. Any other reset must be
+      // accepted, because the next server may not know its cause, such as a login during the feed.
       pagesInARow = 0;
       connection.moveOn("it no longer has the changes that a feed needs");
     } else {
@@ -42,8 +45,4 @@ export async function* feedPages(
 function attemptsMax(code: FeedError["code"], serverCount: number): number {
   if (code === "NOAUTH") return 1;
   return code === "BEHIND" || code === "UNAVAILABLE" ? TRANSIENT_REJECTIONS_MAX : serverCount;
-}
-
-function isReset({ from, events }: FeedPage): boolean {
-  return from === "state" || events[0]?.kind === "reset";
 }

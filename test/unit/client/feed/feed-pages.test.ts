@@ -4,7 +4,7 @@ import { ClientFeeds } from "../../../../src/client/feed/client-feeds.ts";
 import { feedPages } from "../../../../src/client/feed/feed-pages.ts";
 import { HISTORY_PAGES, HistoryPages } from "../../../../src/client/feed/history-pages.ts";
 import { sendHistoryQuery } from "../../../../src/client/feed/send-history-query.ts";
-import { FeedEndedError } from "../../../../src/protocol/feed.ts";
+import { CHANGES_MISSING, FeedEndedError } from "../../../../src/protocol/feed.ts";
 import { HistoryAction } from "../../../../src/protocol/history-wire.ts";
 import { collect, NEVER_ABORTED } from "../../../support/clients/action-world.ts";
 import {
@@ -20,7 +20,8 @@ const END_CODES = ["BEHIND", "BUSY", "DISABLED", "NOAUTH", "TOOSLOW", "UNAVAILAB
 const EVENTS: Record<string, object[]> = {
   empty: [],
   page: [{ kind: "created" }],
-  reset: [{ kind: "reset" }],
+  reset: [{ kind: "reset", reason: `${CHANGES_MISSING} after 0x1` }],
+  otherReset: [{ kind: "reset", reason: "A rule has changed" }],
 };
 
 /** Reads a feed from three servers with these replies, and returns what it has done. A page's position is its number. */
@@ -33,6 +34,7 @@ async function follow(script: string, from = "0") {
       const number = positions.push(request.from);
       const reply = replies.shift()!;
       if (replies.length === 0) stop.abort();
+      if (reply === "waiting") return { from: "state", events: [] };
       if (reply in EVENTS) return { from: String(number), events: EVENTS[reply] };
       return reply === "lost" ? reply : new FeedEndedError(END_CODES.find((code) => code === reply)!, "");
     },
@@ -56,6 +58,9 @@ test.each([
   ["BUSY BUSY empty lost empty BUSY", "move move 3 5 BUSY"],
   ["lost TOOSLOW lost TOOSLOW TOOSLOW BUSY page", "move 7"],
   ["reset reset reset reset page", "move move 3 move 5"],
+  ["page otherReset page", "1 2 3"],
+  ["waiting otherReset", "2"],
+  ["waiting reset page", "move 3"],
   ["empty reset empty reset empty reset", "1 move 3 move 5 6"],
   [`${"BEHIND UNAVAILABLE ".repeat(6)}page`, `${"move ".repeat(11)}UNAVAILABLE`],
 ])("a feed that gets %s does %s", async (script, log) => {
@@ -63,7 +68,7 @@ test.each([
 });
 
 test("a feed accepts the state that it has asked for, and then continues after its last delivered page", async () => {
-  expect(await follow("reset lost empty reset BUSY page", "state")).toEqual({
+  expect(await follow("otherReset lost empty reset BUSY page", "state")).toEqual({
     log: "1 3 move move 6",
     positions: ["state", "1", "1", "3", "3", "3"],
   });

@@ -13,14 +13,14 @@ import { FEED_LIMITS, type FeedLimits, feedLimitsFor } from "../../../../src/ser
 import { ReaderTurns } from "../../../../src/server/feed/reader-turns.ts";
 import { SILENT_LOG } from "../../../../src/server/start-server.ts";
 import { zk } from "../../../support/core/core-client.ts";
-import { CoreHarness } from "../../../support/core/core-harness.ts";
+import { CoreHarness, OPEN_ACL } from "../../../support/core/core-harness.ts";
 import { ADMIN_ACL, becomeAdministrator, storeRule } from "../../../support/core/rule-fixture.ts";
 import { range, zx } from "../../../support/data/storage.ts";
 import { HeldCalls, hasSettled } from "../../../support/held-calls.ts";
 import { ManualTimer } from "../../../support/manual-timer.ts";
 import { holdGate } from "../../../support/servers/server-parts.ts";
 
-function serving(limits: Partial<FeedLimits> = {}) {
+function serving(limits: Partial<FeedLimits> = {}, admitsAllClients = false) {
   const [clock, reads] = [new VirtualClock(), new HeldCalls()];
   const server = { harness: new CoreHarness(), isHolding: false };
   const client = server.harness.connect();
@@ -31,6 +31,7 @@ function serving(limits: Partial<FeedLimits> = {}) {
     timer: clock,
     log: SILENT_LOG,
     readersMax: 3,
+    admitsAllClients,
     resumeMsMax: Number.MAX_SAFE_INTEGER,
     limits: { ...FEED_LIMITS, ...limits },
     machine: () => server.harness.machine,
@@ -293,6 +294,24 @@ test("a reader that resumes is reset while an expired rule is still stored", asy
   const { harness } = server;
   storeRule(becomeAdministrator(client), "subtree /top/a read=nobody", { expires: harness.now.wallMs });
   expect(await next(open({ zxid: zx(harness.lastZxid) }))).toMatch(/^reset,/);
+});
+
+test("a member that lags behind a reader sends no older state in its reset", async () => {
+  const { open, next, client, server } = serving({ catchUpMs: 0 });
+  const { harness } = server;
+  storeRule(becomeAdministrator(client), "subtree /top/a read=nobody", { expires: harness.now.wallMs });
+  Object.defineProperty(harness.machine, "role", { value: "follower" });
+  expect(await next(open({ zxid: zx(harness.lastZxid + 1) }))).toBe("BEHIND");
+});
+
+test("history.admitAllClients does not spare a reader the reset after a rule", async () => {
+  const { open, next, client, server } = serving({}, true);
+  const admin = becomeAdministrator(client);
+  const rule = storeRule(admin, "subtree /top/a read=nobody");
+  const before = { zxid: zx(server.harness.lastZxid) };
+  zk.delete(admin, rule);
+  zk.setAcl(admin, "/", OPEN_ACL);
+  expect(await next(open(before))).toMatch(/^reset,/);
 });
 
 test("the first rule does not reset a reader of another subtree", async () => {
