@@ -25,7 +25,6 @@ import type { Invocation } from "../frame/definition.ts";
 import { refuseInheritedAdministrator } from "../frame/lent-credentials.ts";
 import type { ProxyFlags } from "../frame/proxy-flags.ts";
 import type { Variables } from "../installation/script-environment.ts";
-import { processOutput } from "../print/output.ts";
 import { serverStopSignals } from "../process/end-on-signal.ts";
 import { LogOutput, standardStream } from "../process/log-output.ts";
 import { SystemdNotifier } from "../process/systemd-notifier.ts";
@@ -50,7 +49,7 @@ export interface RunningProxy {
 
 /** `menagerie proxy`: serves clients until a signal arrives. Resolves with the exit code. */
 export async function proxy({ flags, variables, output }: Invocation<ProxyFlags>): Promise<number> {
-  const ownsProcess = output === processOutput;
+  const { ownsProcess } = output;
   if (ownsProcess) tuneV8ForSize();
   // A slow reader of the log must not delay the clients.
   const stream = ownsProcess ? new LogOutput(standardStream(1)) : undefined;

@@ -8,6 +8,8 @@ export interface Output {
   out(text: string | Uint8Array): void;
   /** Writes to standard error. */
   err(text: string): void;
+  /** Whether these are the process's own streams, so that the command does not run inside another program. */
+  readonly ownsProcess?: boolean;
 }
 
 /** The delay before retrying a write that would have blocked. */
@@ -15,6 +17,7 @@ const READER_PAUSE_MS = 5;
 
 /** Writes synchronously to the process's standard streams, so that no output is lost at exit. */
 export const processOutput: Output = {
+  ownsProcess: true,
   out: (text) => write(1, text),
   err: (text) => {
     try {

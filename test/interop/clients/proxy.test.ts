@@ -1,8 +1,13 @@
-import { spawn } from "node:child_process";
+import { execFileSync, spawn } from "node:child_process";
+import { once } from "node:events";
+import { closeSync, constants, mkdtempDisposableSync, openSync, writeSync } from "node:fs";
+import { type AddressInfo, createServer } from "node:net";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { expect, onTestFinished, test } from "vitest";
 import { EnsembleProcesses } from "../../support/ensemble/ensemble.ts";
+import { spawnChild } from "../../support/processes/spawn-child.ts";
 import { fourLetterWord } from "../../support/servers/four-letter-word.ts";
 import { ProxyProcess } from "../../support/servers/proxy-process.ts";
 import { until } from "../../support/until.ts";
@@ -47,3 +52,30 @@ test("kazoo behind the proxy does not notice that its server is killed or stoppe
 
 /** For each session its path, its longest pause, and six counts of 0. */
 const UNDISTURBED = /^(\/\w \S+( 0){6};?){3}$/;
+
+test("the proxy does not block on a log that nobody reads", async () => {
+  using folder = mkdtempDisposableSync(join(tmpdir(), "proxy-log-"));
+  const fifo = join(folder.path, "log");
+  execFileSync("mkfifo", [fifo]);
+  const log = openSync(fifo, constants.O_RDWR | constants.O_NONBLOCK);
+  onTestFinished(() => closeSync(log));
+  expect(() => {
+    for (;;) writeSync(log, "\n");
+  }).toThrow("EAGAIN");
+  await using server = createServer((socket) => socket.destroy()).listen(0, "127.0.0.1");
+  await once(server, "listening");
+  const flags = [
+    "--server",
+    `127.0.0.1:${(server.address() as AddressInfo).port}`,
+    "--listen",
+    "127.0.0.1:0",
+  ];
+  const proxy = spawnChild([process.execPath, join(REPOSITORY, "dist/bin/menagerie.js"), "proxy", ...flags], {
+    stdio: ["ignore", log, "inherit"],
+  });
+  onTestFinished(() => void proxy.kill("SIGKILL"));
+  await once(server, "connection");
+  // The proxy logs the signal before it stops.
+  proxy.kill("SIGTERM");
+  expect(await once(proxy, "exit")).toEqual([0, null]);
+});
