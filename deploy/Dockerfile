@@ -47,7 +47,7 @@ RUN if [ "$WITH_KERBEROS" = true ]; then \
 
 WORKDIR /opt/menagerie
 # A checkout may also hold the packages of other versions.
-COPY menagerie-0.11.0.tgz ./
+COPY menagerie-0.12.0.tgz ./
 RUN tar -xzf menagerie-*.tgz --strip-components=1 --no-same-owner && rm menagerie-*.tgz
 RUN ln -s ../dist/bin/menagerie.js bin/menagerie && ln -s zkServer.sh bin/zkServer && ln -s zkCli.sh bin/zkCli
 

@@ -93,7 +93,7 @@ spec:
       containers:
         - name: zookeeper
           # Replace this with the image that you built from deploy/Dockerfile.
-          image: registry.example.com/menagerie:0.11.0
+          image: registry.example.com/menagerie:0.12.0
           env:
             - name: ZOO_MY_ID
               valueFrom:

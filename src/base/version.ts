@@ -27,7 +27,7 @@ export const COMMIT: string = build.revision;
 const BUILT_AT = `${build.builtAt} UTC`;
 
 /**
- * The version in Apache's `x.y.z-QUALIFIER` format, such as `3.9.4-menagerie-0.11.0`. Existing parsers accept only
+ * The version in Apache's `x.y.z-QUALIFIER` format, such as `3.9.4-menagerie-0.12.0`. Existing parsers accept only
  * letters, digits, dots and hyphens.
  */
 export const VERSION = `${ZOOKEEPER_VERSION}-menagerie-${MENAGERIE_VERSION}`;

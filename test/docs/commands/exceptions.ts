@@ -84,10 +84,10 @@ export const EXCEPTIONS: readonly Exception[] = [
   {
     page: "docs/guides/kubernetes.md",
     command:
-      'docker build --file deploy/Dockerfile --build-arg WITH_S3=true --build-arg WITH_KERBEROS=true --tag "$IMAGE:0.11.0" .',
+      'docker build --file deploy/Dockerfile --build-arg WITH_S3=true --build-arg WITH_KERBEROS=true --tag "$IMAGE:0.12.0" .',
     why: DOCKER,
   },
-  { page: "docs/guides/kubernetes.md", command: 'docker push "$IMAGE:0.11.0"', why: DOCKER },
+  { page: "docs/guides/kubernetes.md", command: 'docker push "$IMAGE:0.12.0"', why: DOCKER },
   {
     page: "docs/guides/kubernetes.md",
     command: 'helm install zk deploy/helm/menagerie --set image.repository="$IMAGE" --wait',
@@ -200,7 +200,7 @@ export const EXCEPTIONS: readonly Exception[] = [
   },
   {
     page: "docs/guides/install.md",
-    command: "sudo npm install --global --prefix /opt/menagerie ./menagerie-0.11.0.tgz",
+    command: "sudo npm install --global --prefix /opt/menagerie ./menagerie-0.12.0.tgz",
     why: "takes minutes; test/package installs the packed file",
     instead:
       'mkdir -p /opt/menagerie/bin && ln -sf "$(command -v menagerie)" "$(command -v zkServer)" /opt/menagerie/bin/',

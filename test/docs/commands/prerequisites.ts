@@ -62,7 +62,7 @@ ln -s . menagerie
   }),
   "docs/guides/install.md": { hosts: INIT_HOSTS, text: "" },
   "docs/guides/maintenance.md": initialised(3, { after: "menagerie certs client billing --dir ensemble" }),
-  "docs/guides/upgrading.md": initialised(3, { after: "touch menagerie-0.11.0.tgz" }),
+  "docs/guides/upgrading.md": initialised(3, { after: "touch menagerie-0.12.0.tgz" }),
   "docs/guides/command-line.md": {
     hosts: { ...INIT_HOSTS, "staging:2181": "localhost:2182" },
     text: `${serverOf("staging", 2182)}${initialised(1).text}`,
