@@ -26,9 +26,9 @@ export async function* feedPages(
       if (++rejections >= attemptsMax(outcome.code, serverCount()))
         throw outcome instanceof FeedEndedError ? new FeedError(outcome.code, outcome.message) : outcome;
       connection.moveOn(outcome.message);
-    } else if (from !== "state" && outcome.from === "state" && outcome.events.length === 0) {
-      // A reset follows, and its reason decides whether the position is still of use.
-    } else if (outcome.events[0]?.reason?.startsWith(CHANGES_MISSING) && ++rejections < serverCount()) {
+    } else if (from !== "state" && pagesInARow === 0 && awaitsReset(outcome)) {
+      // The server's first answer is a reset, and its reason will decide whether the position is still of use.
+    } else if (from !== "state" && lacksChanges(outcome) && ++rejections < serverCount()) {
       // A server that was synchronised by a snapshot lacks changes that the others still have. Any other reset must be
       // accepted, because the next server may not know its cause, such as a login during the feed.
       pagesInARow = 0;
@@ -45,4 +45,12 @@ export async function* feedPages(
 function attemptsMax(code: FeedError["code"], serverCount: number): number {
   if (code === "NOAUTH") return 1;
   return code === "BEHIND" || code === "UNAVAILABLE" ? TRANSIENT_REJECTIONS_MAX : serverCount;
+}
+
+function awaitsReset({ from, events }: FeedPage): boolean {
+  return from === "state" && events.length === 0;
+}
+
+function lacksChanges({ events }: FeedPage): boolean {
+  return events[0]?.reason?.startsWith(CHANGES_MISSING) === true;
 }

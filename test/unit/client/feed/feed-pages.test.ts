@@ -60,6 +60,8 @@ test.each([
   ["reset reset reset reset page", "move move 3 move 5"],
   ["page otherReset page", "1 2 3"],
   ["waiting otherReset", "2"],
+  ["page waiting lost page", "1 state 4"],
+  ["page waiting reset", "1 state 3"],
   ["waiting reset page", "move 3"],
   ["empty reset empty reset empty reset", "1 move 3 move 5 6"],
   [`${"BEHIND UNAVAILABLE ".repeat(6)}page`, `${"move ".repeat(11)}UNAVAILABLE`],
