@@ -70,7 +70,7 @@ test.each([
 });
 
 test("a feed accepts the state that it has asked for, and then continues after its last delivered page", async () => {
-  expect(await follow("otherReset lost empty reset BUSY page", "state")).toEqual({
+  expect(await follow("reset lost empty reset BUSY page", "state")).toEqual({
     log: "1 3 move move 6",
     positions: ["state", "1", "1", "3", "3", "3"],
   });
