@@ -4,10 +4,15 @@ import { cgroupsOf, type ReadText } from "./cgroups.ts";
 
 /** By the version of cgroups. Above `memory.high`, the kernel all but stops the processes unless they swap. */
 const LIMITS = { 1: ["memory.limit_in_bytes"], 2: ["memory.max", "memory.high"] };
-/** The lines of `memory.stat` that the kernel cannot reclaim. The page cache gives way. */
+/**
+ * The kernel's lists of private, shared and locked pages. The lines `anon` and `rss` count only mapped pages, so they
+ * miss the freed parts of huge pages, which still count towards the limit.
+ */
+const PAGE_LISTS = ["active_anon", "inactive_anon", "unevictable"];
+/** The lines of `memory.stat` that the kernel may fail to reclaim before it kills. The page cache gives way. */
 const UNRECLAIMABLE = {
-  1: ["total_rss", "total_shmem"],
-  2: ["anon", "shmem", "sock", "kernel_stack", "pagetables", "slab_unreclaimable"],
+  1: PAGE_LISTS.map((name) => `total_${name}`),
+  2: [...PAGE_LISTS, "sock", "kernel_stack", "pagetables", "slab_unreclaimable"],
 };
 /** With these errors, a file may well exist. */
 const SHORTAGES = ["EMFILE", "ENFILE", "ENOMEM"];
