@@ -228,6 +228,8 @@ test("an earlier value returns under the present ACL", async () => {
   await tab.go("tree/safe", "new");
   await tab.press("History");
   await tab.page.getByRole("link", { name: "Version 0" }).click();
+  // Until that version has loaded, the button belongs to the one that is still shown.
+  await tab.see("Created /safe");
   await tab.press("Restore this version");
   await tab.see("/safe would be open to more clients than now");
   await tab.page.getByRole("checkbox", { name: "Keep the present ACLs" }).check();

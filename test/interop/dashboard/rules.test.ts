@@ -68,7 +68,8 @@ test("an administrator blocks a client, and tries and enforces a suggested rule"
   await tab.answer("Remove");
   await tab.press("Enforce rule 0");
   await tab.answer("Enforce");
-  await tab.see("Enforced", "In effect");
+  // The row of rule 3, which is enforced too, stays until the page has polled again.
+  await tab.page.getByRole("row", { name: /subtree \/kafka .* Enforced/ }).waitFor();
   expect(await outcome()).toBe("NOAUTH");
   expect(await tab.violations()).toEqual([]);
   await tab.press("Add rule");
