@@ -1,0 +1,3 @@
+import { sweepScenes } from "./every-step-sweep.ts";
+
+sweepScenes(({ change }) => change === "election");
