@@ -305,6 +305,57 @@ describe("after a lost disk", () => {
       expect(site.lacks("/late")).toBe(false);
     }));
 
+  describe("a voter that has already accepted the waiting leader's epoch", () => {
+    const options = { voters: 5, settings: ["initLimit=200", "dataLogDir=/logs"] };
+    const epochOf = (site: Site) => site.member(1).peer!.acceptedEpoch;
+
+    /** Returns that epoch. Server 2 has accepted it from a leader that failed, and server 5 stays away. */
+    async function returnDuringWait(site: Site): Promise<number> {
+      site.start(1, 3, 4);
+      expect(await site.outcome([1, 3, 4])).toMatch(/^waits/);
+      const epoch = epochOf(site);
+      site.member(2).disk.put(`${DATA_DIRECTORY}acceptedEpoch`, Buffer.from(String(epoch)));
+      site.start(2);
+      return epoch;
+    }
+
+    it("ends the wait long before initLimit if it completes a quorum with data", () =>
+      Site.run(options, async (site) => {
+        await site.loseDisks([], [4]);
+        await returnDuringWait(site);
+        expect(await site.serve([1, 2, 3, 4], 2000)).toBe(true);
+        expect(site.lacks("/late")).toBe(false);
+      }));
+
+    // Another election could not help, and its winner might have just served, so that it would not wait.
+    it.each([
+      ["two others are empty", (site: Site) => site.loseDisks([1, 2], [3, 4])],
+      [
+        "its log has lost its end",
+        async (site: Site) => {
+          await site.found(range(1, 5));
+          site.kill(1, 3);
+          await site.advance(RECORDED_MS);
+          const logs = site.logs(2);
+          await site.write([2], "/late");
+          await site.advance(RECORDED_MS);
+          site.kill(2, 4, 5);
+          site.swapLogs(2, logs);
+          site.empty(4);
+        },
+      ],
+    ])("causes no election if %s", (_, fail) =>
+      Site.run(options, async (site) => {
+        await fail(site);
+        const epoch = await returnDuringWait(site);
+        expect([await site.outcome([1, 2, 3, 4]), epochOf(site)]).toEqual([
+          expect.stringMatching(/^waits/),
+          epoch,
+        ]);
+      }),
+    );
+  });
+
   // The holder has recorded only a session as committed, so it joins, and asks for a snapshot without naming its last txn.
   it.each(range(0, 11).flatMap((seed) => [0, 150].map((diskMs) => ({ seed, diskMs }))))(
     "the write of a holder that returns during the wait is served (%j)",
