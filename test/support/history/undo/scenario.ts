@@ -9,7 +9,7 @@ import { startTestServer, type TestServer } from "../../../../src/testing/index.
 export const ROOT = "/app";
 export const QUEUE = "/app/queue";
 const CONTAINERS = [QUEUE, "/app/locks", "/app/config/db"];
-/** The default interval at which the server removes empty containers. */
+/** The interval at which the server removes empty containers. A story is over long before a round comes by itself. */
 const REAP_MS = 60_000;
 /** The lasting sessions outlive those intervals. */
 const SESSION_MS = 3_600_000;
@@ -113,7 +113,11 @@ export class Scenario implements AsyncDisposable {
     const { story } = this;
     nodeClock.now = () => ({ ...this.#realNow(), wallMs: this.#nowMs });
     this.server = await startTestServer({
-      settings: { maxClientCnxns: "0", maxSessionTimeout: `${SESSION_MS}` },
+      settings: {
+        maxClientCnxns: "0",
+        maxSessionTimeout: `${SESSION_MS}`,
+        "znode.container.checkIntervalMs": `${REAP_MS}`,
+      },
     });
     const connect = () => this.server.connect({ sessionTimeoutMs: SESSION_MS });
     this.#clients = {
