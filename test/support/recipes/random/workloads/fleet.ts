@@ -94,8 +94,12 @@ export const WORKLOADS: Workloads = {
       results.push(
         fire(machine, due, run.limits(actor)).then(
           ({ hasRun }) => hasRun && resolved++,
-          (error) =>
-            ["DeadlineError", "AbortError"].includes(error.name) || turns.violations.push(String(error)),
+          (error) => {
+            // The work has run, but its hold was lost before it returned.
+            if (error.name === "LostError") resolved++;
+            else if (!["DeadlineError", "AbortError"].includes(error.name))
+              turns.violations.push(String(error));
+          },
         ),
       );
     });
